@@ -45,6 +45,7 @@ const raftFolders = "^src/raft/data-dir/local-folders\\.ts$";
 const sequenceRules =
   "^src/sequence/(public/(names|definitions|formats|requests|advice|reports)|definition/civil-date)\\.ts$";
 const sequenceProofs = "^src/sequence/public/proofs\\.ts$";
+const sequenceQueries = "^src/sequence/public/queries\\.ts$";
 const sequenceMachine = "^src/sequence/public/(host|offline)\\.ts$";
 
 /** The tools' entry points to the server (src/server/README.md). Only the first also loads in a browser. */
@@ -107,11 +108,11 @@ module.exports = {
         "^src/generated/folio/sequence/",
       ],
       "The domain imports nothing but itself, its messages and the assertions; its adapter to the log is src/sequence/machine/.",
-      ["^src/sequence/machine/", sequenceProofs, sequenceMachine],
+      ["^src/sequence/machine/", sequenceProofs, sequenceQueries, sequenceMachine],
     ),
     only(
       "sequence-adapter",
-      ["^src/sequence/machine/", sequenceMachine],
+      ["^src/sequence/machine/", sequenceQueries, sequenceMachine],
       [
         "^src/sequence/",
         raftMachine,
@@ -127,7 +128,7 @@ module.exports = {
       comment: "The rest of Folio uses the numbering rules through their entry points (src/sequence/README.md).",
       severity: "error",
       from: { path: "^(src|cluster)/", pathNot: "^src/sequence/" },
-      to: { path: "^src/sequence/", pathNot: [sequenceRules, sequenceProofs, sequenceMachine] },
+      to: { path: "^src/sequence/", pathNot: [sequenceRules, sequenceProofs, sequenceQueries, sequenceMachine] },
     },
     {
       name: "tools-use-entry-files",
@@ -270,7 +271,8 @@ module.exports = {
     },
     {
       name: "api-sees-one-interface",
-      comment: "The edges see propose, query and cluster (src/server/api/backend.ts), the pure domain, and never Raft.",
+      comment:
+        "The edges see propose, query and cluster (src/server/api/backend.ts), the pure domain and its queries, and never Raft.",
       severity: "error",
       from: { path: "^src/(server/(api|legacy)|shop/api)/" },
       to: {
@@ -278,6 +280,7 @@ module.exports = {
         pathNot: [
           "^src/(server/(api|legacy)|shop/api)/",
           sequenceRules,
+          sequenceQueries,
           "^src/shop/domain/(inventory|orders)/(?!machine/)",
           "^src/lib/",
           "^src/generated/(sequential_?id|stock|folio_client|health)/",
@@ -481,10 +484,14 @@ module.exports = {
     ...require("./checks/layers.cjs"),
     {
       name: "reference-trusts-no-code",
-      comment: "The numbering model's judges compute what they expect, so they import only types from elsewhere.",
+      comment:
+        "The numbering model's judges compute what they expect, so they import only types, and the queries that they judge.",
       severity: "error",
       from: { path: "^test/sequence/model/reference/" },
-      to: { pathNot: ["^test/sequence/model/reference/", pureBuiltIns], dependencyTypesNot: ["type-only"] },
+      to: {
+        pathNot: ["^test/sequence/(model/reference/|questions\\.ts$)", sequenceQueries, pureBuiltIns],
+        dependencyTypesNot: ["type-only"],
+      },
     },
     never("nothing-imports-tests", { path: "^(src|cluster|bench)/" }, { path: "^test/" }),
     never("src-does-not-import-cluster", { path: "^src/" }, { path: "^cluster/" }),

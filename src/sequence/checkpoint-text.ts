@@ -50,3 +50,5 @@ function sortedJson(whole: unknown): string {
 function sortedByName(fields: object): object {
   return Object.fromEntries(Object.entries(fields).sort(([one], [other]) => (one < other ? -1 : 1)));
 }
+
+export type ChainHead = Pick<Checkpoint, "prefix" | "record" | "link">;

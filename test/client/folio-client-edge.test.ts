@@ -2,9 +2,9 @@ import { status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
 import type { FolioClient } from "../../src/client/folio-client.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
-import { NumberingWorld } from "../sequence/world.js";
+import { batch } from "../sequence/world.js";
 import { startTestServer, type TestServer } from "../server/api/harness/grpc.js";
-import { definition, drawn, resetDone, statusAnswer } from "../server/api/harness/scripted-backend.js";
+import { definition, drawn, resetDone } from "../server/api/harness/scripted-backend.js";
 import { failureOf, openClient } from "../support/client.js";
 
 /** Tests the client against the real gRPC server, so both sides must agree on errors and fields. */
@@ -59,27 +59,29 @@ t.test("a batch returns its ranges and is contiguous by default", async (t) => {
 
 t.test("status returns the next number, or indicates that none is left", async (t) => {
   const { folio, backend } = await clientOf(t);
-  backend.answer = async () => statusAnswer;
+  const { world } = backend;
+  world.configured("SG", { template: "%s%06d" });
+  world.drawn(batch("SG", 12));
   t.match(await folio.status("SG"), {
     currentCounter: 12,
     nextCounter: 13,
     nextFullNumber: "SG000013",
-    lastGenerated: "2026-01-01T00:00:00.000Z",
+    lastGenerated: "2026-11-20T08:00:00.000Z",
     servedBy: 2,
     leaderId: 3,
     lag: 1,
     config: { template: "%s%06d", maximum: Number.MAX_SAFE_INTEGER, version: 1 },
   });
-  backend.answer = async () => ({ ...statusAnswer, nextCounter: undefined, nextFullNumber: undefined });
+  world.configured("SG", { maximum: 12 });
   const exhausted = await folio.status("SG", { consistency: "local" });
   t.equal(exhausted.nextCounter, undefined);
   t.equal(exhausted.nextFullNumber, undefined);
-  backend.answer = async () => ({ ...statusAnswer, nextFullNumber: undefined });
-  const nowhere = await folio.status("SG");
+  world.configured("SITE", { template: "{PREFIX}{SITE}-{SEQ}", start: 13 });
+  const nowhere = await folio.status("SITE");
   t.equal(nowhere.nextFullNumber, undefined, "there is no next number to show if the format needs a site");
   t.equal(nowhere.nextCounter, 13);
-  backend.answer = async () => ({ ...statusAnswer, currentCounter: -1, nextCounter: 0, nextFullNumber: undefined });
-  const fresh = await folio.status("SG");
+  world.configured("ZERO", { template: "{PREFIX}{SITE}-{SEQ}", scope: "site", start: 0 });
+  const fresh = await folio.status("ZERO");
   t.match(
     fresh,
     { currentCounter: -1, nextCounter: 0 },
@@ -95,8 +97,7 @@ t.test("a prefix that was never used has no definition and no status", async (t)
 
 t.test("a definition can be read, updated conditionally, and read again", async (t) => {
   const { folio, backend } = await clientOf(t);
-  backend.answer = async ({ kind }) =>
-    kind === "definitions" ? { kind, definitions: [definition], next: undefined } : { kind: "definition", definition };
+  backend.world.configured("SG", {});
   backend.result = async () => ({ kind: "configured", definition: { ...definition, version: 2 }, created: false });
   const config = await folio.getConfig("SG");
   t.equal(config?.version, 1);
@@ -148,10 +149,8 @@ t.test("a configuration update or counter reset isn't retried if its outcome is 
 });
 
 t.test("an import that may have been applied is never reported as not executed", async (t) => {
-  const world = new NumberingWorld();
-  world.configured("INV", {});
   const { folio, backend } = await clientOf(t);
-  backend.answer = (query) => world.query(query);
+  backend.world.configured("INV", {});
   const outcomes = ["OUTCOME_UNKNOWN", "NOT_EXECUTED", "NOT_EXECUTED"] as const;
   backend.result = () =>
     Promise.reject(new OperatingFailure(outcomes[backend.commands.length - 1] ?? "NOT_EXECUTED", "no leader"));

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import pg from "pg";
 import t, { type Test } from "tap";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
-import type { EventRecord } from "../../src/sequence/query-types/audit.js";
+import { type EventRecord, findNumber, readEvents } from "../../src/sequence/public/queries.js";
 import { ApiKeys } from "../../src/server/api/auth/api-keys.js";
 import type { Backend } from "../../src/server/api/backend.js";
 import { until } from "../cluster/harness/wait.js";
@@ -43,7 +43,10 @@ async function start(t: Test) {
   const empty = await domainBackend(t, served);
   const backend: Backend = {
     ...empty,
-    query: async (query, level) => ({ ...(await empty.query(query, level)), answer: await served.query(query) }),
+    query: async (query, fields, consistency) => ({
+      ...(await empty.query(query, fields, consistency)),
+      answer: await served.query(query, fields),
+    }),
   };
   const access = new ApiKeys({ clients: ["reader-key"], admins: [] });
   const { address } = await startTestServer(t, { backend, access });
@@ -64,7 +67,7 @@ async function start(t: Test) {
 }
 
 async function eventsOf(world: NumberingWorld): Promise<readonly EventRecord[]> {
-  return (await world.found({ kind: "events", after: "", limit: 1000, filter: {} })).records;
+  return (await world.found(readEvents, { after: "", limit: 1000, filter: {} })).records;
 }
 
 /** Looks up the newest use of every number that the model knows, without using events. */
@@ -72,7 +75,7 @@ async function numbersOf({ world, books }: LifeRun): Promise<string[]> {
   const lines = new Map<string, string>();
   for (const prefix of books.sequences.keys()) {
     for (const { text, series, counter, drawId, state } of books.holdings(prefix)) {
-      const { numbers } = await world.found({ kind: "number", prefix, fullNumber: text });
+      const { numbers } = await world.found(findNumber, { prefix, fullNumber: text });
       const found = numbers.find(({ draw }) => draw.messageId === drawId);
       const document = [found?.draw, ...(found?.changes ?? [])].find((record) => record?.documentRef)?.documentRef;
       const key = [prefix, series.period, series.scopeKey, series.epoch, counter].join();

@@ -5,6 +5,7 @@ import type { Command, CommandResult } from "../../src/sequence/command.js";
 import { dayText } from "../../src/sequence/definition/closed-periods.js";
 import { decodeMarks } from "../../src/sequence/machine/codec/rows.js";
 import { skipAhead } from "../../src/sequence/machine/restore/safety-distance.js";
+import { buildPeriodReport, findPeriod } from "../../src/sequence/public/queries.js";
 import type { NumberRange } from "../../src/sequence/state/series.js";
 import type { OfflineNode } from "../../src/server/recovery/rebuild/offline-node.js";
 import {
@@ -133,10 +134,9 @@ async function restore(world: NumberingWorld, backup: NumberingWorld, distance: 
 }
 
 async function reportedJumps(world: NumberingWorld): Promise<string> {
-  const { days, calendars } = await world.found({ kind: "period", prefix: "INV", period: "2026" });
+  const { days, calendars } = await world.found(findPeriod, { prefix: "INV", period: "2026" });
   if (days === undefined) return "no period";
-  const report = await world.found({
-    kind: "periodReport",
+  const report = await world.found(buildPeriodReport, {
     prefix: "INV",
     days,
     calendars,

@@ -3,9 +3,10 @@ import t from "tap";
 import type { Command } from "../../src/sequence/command.js";
 import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
-import type { Query } from "../../src/sequence/query.js";
+import { findCounter, findNumber, listUpcomingLimits, readStatus } from "../../src/sequence/public/queries.js";
 import type { LifeRun } from "./model/life.js";
 import { playLives } from "./model/run.js";
+import { type Question, question } from "./questions.js";
 import { NOWHERE, NumberingWorld } from "./world.js";
 
 // A node remembers recent slots, fruitless searches for imports and its last scan for limits. After every step of a
@@ -20,34 +21,35 @@ const seen = { numbers: 0, imports: 0, limits: 0 };
 const runningQueries = new WeakMap<SequenceMachine, SequenceQueries>();
 
 /** Statuses, limits, and the lookups that decide what a confirm does. */
-function questions({ books }: LifeRun, step: number): Query[] {
-  const ofSequences = [...books.sequences.keys()].flatMap((prefix): Query[] => {
+function questions({ books }: LifeRun, step: number): Question[] {
+  const ofSequences = [...books.sequences.keys()].flatMap((prefix): Question[] => {
     const holdings = books.holdings(prefix);
     const lookups = [holdings.at(-1), holdings[step % holdings.length]]
       .filter((holding) => holding !== undefined)
-      .flatMap(({ counter, text }): Query[] => [
-        { kind: "number", prefix, fullNumber: text, maxDraws: 2 },
-        { kind: "counter", prefix, counter: counter + 1, period: "", scope: NOWHERE },
+      .flatMap(({ counter, text }): Question[] => [
+        question(findNumber, { prefix, fullNumber: text, maxDraws: 2 }),
+        question(findCounter, { prefix, counter: counter + 1, period: "", scope: NOWHERE }),
       ]);
-    return [{ kind: "status", prefix, scope: NOWHERE, importSeriesMax: 100 }, ...lookups];
+    return [question(readStatus, { prefix, scope: NOWHERE, importSeriesMax: 100 }), ...lookups];
   });
-  return [{ kind: "upcomingLimits" }, ...ofSequences];
+  return [question(listUpcomingLimits, {}), ...ofSequences];
 }
 
-async function compare(world: NumberingWorld, queries: readonly Query[]): Promise<void> {
+async function compare(world: NumberingWorld, queries: readonly Question[]): Promise<void> {
   const { machine, state, time, level } = world;
   const running = runningQueries.get(machine) ?? world.queries(pause);
   runningQueries.set(machine, running);
-  const answers = await Promise.all(queries.map((query) => running.run(query, time, level)));
+  const answers = await Promise.all(queries.map((asked) => running.run(...asked, time, level)));
   machine.writeBack();
   const node = { pause, appliedIndex: () => world.index, setBackMs: () => world.steadyTime - time };
   const fresh = new SequenceQueries(state, new SequenceMachine(state), node);
-  const expected = await Promise.all(queries.map((query) => fresh.run(query, time, level)));
+  const expected = await Promise.all(queries.map((asked) => fresh.run(...asked, time, level)));
   deepStrictEqual(JSON.parse(JSON.stringify(answers)), JSON.parse(JSON.stringify(expected)));
   for (const answer of answers) {
-    if (answer.kind === "number") seen.numbers += answer.numbers.length;
-    if (answer.kind === "status") seen.imports += answer.unfinishedImports?.length ?? 0;
-    if (answer.kind === "upcomingLimits") seen.limits += answer.nearestByName.length;
+    const { numbers = [], unfinishedImports = [], nearestByName = [] } = Object(answer);
+    seen.numbers += numbers.length;
+    seen.imports += unfinishedImports.length;
+    seen.limits += nearestByName.length;
   }
 }
 

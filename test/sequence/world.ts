@@ -26,9 +26,10 @@ import { numberRenderer } from "../../src/sequence/format/render.js";
 import { encodeCommand } from "../../src/sequence/machine/codec/commands.js";
 import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID, SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
-import type { Found, Query, QueryAnswer, QueryKind } from "../../src/sequence/query.js";
+import type { Query } from "../../src/sequence/public/queries.js";
 import type { CommandResult, Configured, Drawn, Refused, ResetDone } from "../../src/sequence/result.js";
 import { withOldLevels } from "../support/old-levels.js";
+import { type Found, isFound } from "./questions.js";
 
 export const NOBODY: Provenance = {
   principal: "anonymous",
@@ -273,14 +274,14 @@ export class NumberingWorld {
     return result;
   }
 
-  query<Kind extends QueryKind>(query: Query<Kind>): Promise<QueryAnswer<Kind>> {
-    return this.queries(() => Promise.resolve()).run(query, this.time, this.level);
+  query<Fields, Answer>(query: Query<Fields, Answer>, fields: NoInfer<Fields>): Promise<Awaited<Answer>> {
+    return this.queries(() => Promise.resolve()).run(query, fields, this.time, this.level);
   }
 
-  async found<Kind extends QueryKind>(query: Query<Kind>): Promise<Found<Kind>> {
-    const answer = await this.query(query);
-    if (answer.kind !== query.kind) throw new Error(`not found: ${JSON.stringify(answer)}`);
-    return answer as Found<Kind>;
+  async found<Fields, Answer>(query: Query<Fields, Answer>, fields: NoInfer<Fields>): Promise<Found<Answer>> {
+    const answer = await this.query(query, fields);
+    if (!isFound<Answer>(answer)) throw new Error(`not found: ${JSON.stringify(answer)}`);
+    return answer;
   }
 
   /** Creates a query runner that calls `pause` whenever a query yields. Reuse it to test queries that share a cache. */

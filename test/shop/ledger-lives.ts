@@ -4,9 +4,10 @@ import fc from "fast-check";
 import type { Test } from "tap";
 import { eachJournalEntry } from "../../src/raft/machine.js";
 import { EMPTY_SCOPE } from "../../src/sequence/definition/template/template.js";
-import type { Query } from "../../src/sequence/query.js";
+import { findCounter, isAbsent } from "../../src/sequence/public/queries.js";
 import type { Backend } from "../../src/server/api/backend.js";
 import { resolveNumber } from "../../src/server/api/numbers/resolve-number.js";
+import type { Question } from "../sequence/questions.js";
 import { configure, NOBODY } from "../sequence/world.js";
 import { stockOf } from "./api/inventory/stock-edge.js";
 import { invoiceTotal, type LedgerOrder } from "./ledger.js";
@@ -170,7 +171,7 @@ const endNumber = step(
     if (document === undefined || document.isVoid || shop.replica.failure !== undefined) return;
     const request = { prefix: "INV", full_number: [invoice, ...invoice.credit_notes][index].number };
     const backend = {
-      query: async (query: Query) => ({ answer: await shop.numbers.run(query, 0) }),
+      query: async (...[query, fields]: Question) => ({ answer: await shop.numbers.run(query, fields, 0) }),
     } as unknown as Backend;
     const target = resolveNumber(request, backend, how === "release" ? NOBODY : undefined);
     if (how === "release" && ledger.reuses) return rejects(target, /belongs to a valid invoice or credit note/);
@@ -306,8 +307,8 @@ async function readNumbers({ numbers }: Shop) {
   const inUse: string[] = [];
   let reused = 0;
   for (let counter = 1; ; counter++) {
-    const answer = await numbers.run({ kind: "counter", prefix: "INV", counter, period: "", scope: EMPTY_SCOPE }, 0);
-    const draws = answer.kind === "absent" ? [] : answer.numbers;
+    const answer = await numbers.run(findCounter, { prefix: "INV", counter, period: "", scope: EMPTY_SCOPE }, 0);
+    const draws = isAbsent(answer) ? [] : answer.numbers;
     const found = draws.at(-1);
     if (found === undefined) return { inUse, reused };
     reused += draws.length - 1;

@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
 import { formatCivilDate } from "../../src/sequence/definition/civil-date.js";
-import { toNumberRef } from "../../src/sequence/query-types/numbers.js";
+import { findNumber, toNumberRef } from "../../src/sequence/public/queries.js";
 import { stockOf } from "./api/inventory/stock-edge.js";
 import { stockUp } from "./api/orders/services.js";
 import { CART, openShop, SINGLE } from "./api/whole-shop.js";
@@ -14,7 +14,7 @@ async function start(t: Test, order: object = CART, settings: Parameters<typeof 
   const { orders, operate, numbers } = shop;
   await shop.place(order);
   const find = async (counter: number) =>
-    Object(await numbers.run({ kind: "number", prefix: "INV", fullNumber: `INV00000${counter}` }, 0)).numbers[0];
+    Object(await numbers.run(findNumber, { prefix: "INV", fullNumber: `INV00000${counter}` }, 0)).numbers[0];
   return {
     ...shop,
     find,

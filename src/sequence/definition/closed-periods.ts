@@ -2,7 +2,7 @@ import type { Message } from "../../lib/messages.js";
 import { type Refused, refused } from "../refusal.js";
 import { civilFromDays, daysFromCivil, formatCivilDate } from "./civil-date.js";
 import type { Definition, ResetRule } from "./definition.js";
-import { dayOfPeriod, periodEndDays } from "./period.js";
+import { dayOfPeriod, periodEndDays, periodStartDays } from "./period.js";
 
 /** soft: only administrators can draw. hard: nothing changes, and it can't be reopened. */
 export const CLOSING_MODES = ["soft", "hard"] as const;
@@ -149,4 +149,12 @@ export function nearestDay({ first, last }: Days, day: number): number {
 
 export function dayText(day: number): string {
   return formatCivilDate(civilFromDays(day));
+}
+
+/** The days of the series with this period. */
+export function daysOfSeries(definition: Definition, period: string): Days {
+  const day = period === "" ? undefined : dayOfPeriod(period, definition);
+  return day === undefined
+    ? ALL_DAYS
+    : { first: periodStartDays(day, definition), last: periodEndDays(day, definition) };
 }

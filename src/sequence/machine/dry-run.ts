@@ -1,11 +1,11 @@
 import type { StateStore } from "../../raft/machine.js";
 import type { CommandContext } from "../apply-context.js";
 import { covering, owesRestoreSkip, readingPoint } from "../bounds/bounds.js";
+import type { ConfigureDryRun, MovedNumber } from "../change-advice.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
 import { CORRECT_DATE, type CorrectDate, type DateCorrected } from "../commands/correct-date.js";
 import { IMPORT, type Import, type Imported } from "../commands/import.js";
 import type { Rules } from "../levels.js";
-import type { ConfigureDryRun, MovedNumber } from "../query-types/dry-runs.js";
 import type { Refused } from "../refusal.js";
 import type { DatedCounter, Sequence } from "../state/ledger.js";
 import { identityText } from "../state/series-identity.js";

@@ -10,8 +10,8 @@ import {
   scanRows,
 } from "../../raft/machine.js";
 import type { CommandContext } from "../apply-context.js";
+import type { DocumentOwner } from "../found-number.js";
 import type { Rules } from "../levels.js";
-import type { DocumentOwner } from "../query-types/numbers.js";
 import type { Drawn } from "../state/draw-request.js";
 import type { AuditChain } from "./audit/chain.js";
 import { cacheOf } from "./codec/row-keys.js";

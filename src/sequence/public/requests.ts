@@ -1,4 +1,4 @@
-// The entry point for code that sends commands and queries (../README.md).
+// The entry point for code that sends commands (../README.md).
 
 // Commands and their results
 
@@ -32,16 +32,6 @@ export type {
   ResetDone,
 } from "../result.js";
 export type { NumberRef } from "../settlement/number.js";
-
-// Queries and their answers
-
-export type { Found, Query, QueryAnswer, QueryKind } from "../query.js";
-export type { Absent, OrShared } from "../query-kind.js";
-export type { AuditFilter, ChainHead, EventRecord, ForeignCursor, FormattedNumber } from "../query-types/audit.js";
-export { type ConfigureDryRun, MOVING_SETTINGS } from "../query-types/dry-runs.js";
-export type { Gap, GapCursor, GapPosition, SeriesCount } from "../query-types/gaps.js";
-export { type DocumentOwner, documentOf, FOUND_MAX, type FoundNumber, toNumberRef } from "../query-types/numbers.js";
-export type { NextRefusal } from "../query-types/sequences.js";
 
 // Rejections
 

@@ -1,13 +1,7 @@
 import type { Consistency } from "../../lib/administration.js";
 import type { LinkView } from "../../lib/topology.js";
-import type {
-  Command,
-  CommandResult,
-  LastBackup,
-  Query,
-  QueryAnswer,
-  QueryKind,
-} from "../../sequence/public/requests.js";
+import type { Query } from "../../sequence/public/queries.js";
+import type { Command, CommandResult, LastBackup } from "../../sequence/public/requests.js";
 
 export interface ProposeOptions {
   /** Milliseconds from now; at most REQUEST_DEADLINE_MS, which is also the default. */
@@ -18,12 +12,12 @@ export interface ProposeOptions {
   readonly isAborted?: (() => boolean) | undefined;
   /** Identifies the caller, for the per-caller limit on slow reads. Absent for the node's own reads. */
   readonly callerKey?: string | undefined;
-  /** The read only looks up a few records. So it is neither limited nor queued, even if its kind can be slow. */
+  /** The read only looks up a few records. So it is neither limited nor queued, even if its query is marked as long. */
   readonly isBrief?: true;
 }
 
-export interface QueryResult<Kind extends QueryKind = QueryKind> {
-  readonly answer: QueryAnswer<Kind>;
+export interface QueryResult<Answer> {
+  readonly answer: Answer;
   readonly servedBy: number;
   readonly leaderId: number | undefined;
   /** The log index that the result reflects. */
@@ -146,12 +140,16 @@ export interface ArchiveView {
  */
 export interface Backend {
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult>;
-  /** @param options pass the deadline if a proposal follows that must also finish in time */
-  query<Kind extends QueryKind>(
-    query: Query<Kind>,
+  /**
+   * Calls one of the functions in sequence/public/queries.ts with this node's state and `fields`.
+   * @param options pass the deadline if a proposal follows that must also finish in time
+   */
+  query<Fields, Answer>(
+    query: Query<Fields, Answer>,
+    fields: NoInfer<Fields>,
     consistency: Consistency,
     options?: ProposeOptions,
-  ): Promise<QueryResult<Kind>>;
+  ): Promise<QueryResult<Awaited<Answer>>>;
   cluster(): ClusterView;
   /**
    * Whether this node is the leader. gRPC draws report it, so that clients can prefer this node. Unlike `cluster`, it

@@ -9,7 +9,7 @@ import type { RpcsOf } from "../api/endpoint/rpc.js";
 import { messageHandler } from "../api/grpc/endpoint-rpc.js";
 import { healthMessage } from "../api/grpc/health-message.js";
 import { drawCommand } from "../api/numbers/draw.js";
-import { readStatus } from "../api/numbers/status.js";
+import { queryStatus } from "../api/numbers/status.js";
 import {
   counterField,
   FULL_NUMBERS_MAX,
@@ -97,7 +97,7 @@ async function getNextBatch(request: Fields<typeof batchRequest>, { caller, form
 }
 
 async function getStatus(request: Fields<typeof sequence>, { backend }: EndpointContext) {
-  const { status, reading } = await readStatus(backend, request);
+  const { status, reading } = await queryStatus(backend, request);
   return {
     currentCounter: BigInt(status.currentCounter),
     nextCounter: BigInt(status.nextCounter ?? 0),

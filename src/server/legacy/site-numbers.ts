@@ -4,7 +4,8 @@ import {
   type ScopeValues,
   SITES_SEQUENCE,
 } from "../../sequence/public/definitions.js";
-import { type CommandResult, type Found, type Provenance, RESERVED_MS_MAX } from "../../sequence/public/requests.js";
+import { isAbsent, readDefinition, readStatus, type Status } from "../../sequence/public/queries.js";
+import { type CommandResult, type Provenance, RESERVED_MS_MAX } from "../../sequence/public/requests.js";
 import type { Backend, QueryResult } from "../api/backend.js";
 import { noticeOr, trackCommits } from "../api/endpoint/after-commit.js";
 import { expectResult } from "../api/endpoint/results.js";
@@ -95,19 +96,15 @@ export class SiteNumbers {
 
   /** How long the number of a suppressed bill is reserved. 0: it is drawn instead, and never expires. */
   async #heldMs(prefix: string): Promise<number> {
-    const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
-    const { suppressedSeconds } =
-      answer.kind === "absent" ? (answer.copy ?? defaultDefinition(prefix, 0)) : answer.definition;
+    const { answer } = await this.#backend.query(readDefinition, { prefix }, "linearizable");
+    const { suppressedSeconds } = isAbsent(answer) ? (answer.copy ?? defaultDefinition(prefix, 0)) : answer.definition;
     return suppressedSeconds * 1000;
   }
 
   /** A sequence that doesn't exist yet is reported as having drawn nothing. */
-  async status(
-    prefix: string,
-    scope: ScopeValues,
-  ): Promise<Omit<QueryResult, "answer"> & { readonly answer: StatusFigures }> {
-    const reading = await this.#backend.query({ kind: "status", prefix, scope }, "local");
-    if (reading.answer.kind === "absent") return { ...reading, answer: UNUSED };
+  async status(prefix: string, scope: ScopeValues): Promise<QueryResult<StatusFigures>> {
+    const reading = await this.#backend.query(readStatus, { prefix, scope }, "local");
+    if (isAbsent(reading.answer)) return { ...reading, answer: UNUSED };
     return { ...reading, answer: reading.answer };
   }
 
@@ -131,8 +128,8 @@ export class SiteNumbers {
    * @throws Problem FORBIDDEN if an operator has changed its settings, since it may hold real numbers now
    */
   async sampleVersion(): Promise<number> {
-    const { answer } = await this.#backend.query({ kind: "definition", prefix: SITES_SEQUENCE }, "linearizable");
-    if (answer.kind === "absent") return 0;
+    const { answer } = await this.#backend.query(readDefinition, { prefix: SITES_SEQUENCE }, "linearizable");
+    if (isAbsent(answer)) return 0;
     if (hasSampleSettings(answer.definition)) return answer.definition.version;
     const message = `${SITES_SEQUENCE} doesn't have the sample's settings, so resetting it requires an operator's key`;
     throw new Problem("FORBIDDEN", message);
@@ -145,8 +142,8 @@ export class SiteNumbers {
     provenance: Provenance,
     expectedVersion?: number,
   ): Promise<void> {
-    const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
-    if (answer.kind === "absent") return;
+    const { answer } = await this.#backend.query(readDefinition, { prefix }, "linearizable");
+    if (isAbsent(answer)) return;
     const { start, step } = answer.definition;
     const newValue = Math.max(0, start - step);
     const condition = expectedVersion !== undefined && { expectedVersion };
@@ -165,9 +162,9 @@ export class SiteNumbers {
    * @throws Problem NOT_FOUND if it is missing and AUTO_CREATE is off
    */
   async #create(provenance: Provenance): Promise<void> {
-    const { answer } = await this.#backend.query({ kind: "definition", prefix: SITES_SEQUENCE }, "linearizable");
-    if (answer.kind === "absent" && answer.needsDefinition === true) throw noSitesSequence();
-    if (answer.kind !== "absent" || answer.wasDeleted === true) {
+    const { answer } = await this.#backend.query(readDefinition, { prefix: SITES_SEQUENCE }, "linearizable");
+    if (isAbsent(answer) && answer.needsDefinition === true) throw noSitesSequence();
+    if (!isAbsent(answer) || answer.wasDeleted === true) {
       this.#exists = true;
       return;
     }
@@ -178,7 +175,7 @@ export class SiteNumbers {
   }
 }
 
-type StatusFigures = Pick<Found<"status">, "currentCounter" | "released" | "totalGenerated">;
+type StatusFigures = Pick<Status, "currentCounter" | "released" | "totalGenerated">;
 const UNUSED: StatusFigures = { currentCounter: 0, released: 0, totalGenerated: 0 };
 
 const NAMES: Readonly<Record<string, string>> = {

@@ -1,5 +1,6 @@
 import type { ScopeValues } from "../../sequence/public/definitions.js";
-import { type FoundNumber, type Provenance, toNumberRef } from "../../sequence/public/requests.js";
+import { type FoundNumber, findCounter, toNumberRef } from "../../sequence/public/queries.js";
+import type { Provenance } from "../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../api/backend.js";
 import { expectResult, queryExisting } from "../api/endpoint/results.js";
 import { drawnSiteOf, isEqual } from "../api/numbers/resolve-number.js";
@@ -31,10 +32,10 @@ export async function releaseForSite(
   options: ProposeOptions | undefined,
 ): Promise<boolean> {
   for (let attempt = 1; ; attempt++) {
-    const query = { kind: "counter", prefix, counter, period: "", scope } as const;
+    const query = { prefix, counter, period: "", scope } as const;
     const readDraws = async (maxDraws?: number) => {
       const limited = maxDraws === undefined ? query : { ...query, maxDraws };
-      return (await queryExisting(backend, limited, "linearizable", options)).numbers;
+      return (await queryExisting(backend, findCounter, limited, "linearizable", options)).numbers;
     };
     const [holder] = await readDraws(1);
     if (holder?.isCurrent !== true) throw new Problem("NOT_FOUND", `number ${counter} of ${prefix} was never drawn`);

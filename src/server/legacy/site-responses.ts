@@ -1,5 +1,6 @@
 import { instantText } from "../../lib/time.js";
 import { type Definition, EMPTY_SCOPE, scopeValuesOf } from "../../sequence/public/definitions.js";
+import { findCounter, isAbsent } from "../../sequence/public/queries.js";
 import type { AuditRecord } from "../../sequence/public/reports.js";
 import type { Backend } from "../api/backend.js";
 
@@ -98,8 +99,8 @@ export async function withSites(
 
   async function drawBefore({ messageId, period = "", scopeKey = "" }: AuditRecord, counter: number) {
     const scopeValues = scopeValuesOf(scope, scopeKey) ?? EMPTY_SCOPE;
-    const { answer } = await backend.query({ kind: "counter", prefix, counter, period, scope: scopeValues }, "local");
-    const draws = answer.kind === "absent" ? [] : answer.numbers;
+    const { answer } = await backend.query(findCounter, { prefix, counter, period, scope: scopeValues }, "local");
+    const draws = isAbsent(answer) ? [] : answer.numbers;
     return draws.find(({ changes }) => changes.some((change) => change.messageId === messageId))?.draw;
   }
 }

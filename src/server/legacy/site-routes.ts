@@ -2,8 +2,17 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Logger } from "pino";
 import { type TProperties, Type } from "typebox";
 import { defaultDefinition, SITES_SEQUENCE } from "../../sequence/public/definitions.js";
+import {
+  findCounter,
+  type Gap,
+  type GapCursor,
+  isAbsent,
+  listGaps,
+  listRecords,
+  readDefinition,
+  validateSeries,
+} from "../../sequence/public/queries.js";
 import type { AuditRecord } from "../../sequence/public/reports.js";
-import type { Gap, GapCursor } from "../../sequence/public/requests.js";
 import { mayActAs } from "../api/auth/roles.js";
 import type { Backend, ProposeOptions } from "../api/backend.js";
 import { trackCommits } from "../api/endpoint/after-commit.js";
@@ -321,9 +330,9 @@ class SiteRoutes {
     let after: GapCursor | undefined;
     // This API has no pages, and a page of the query may end early.
     do {
-      const query = { kind: "gaps", prefix, after, limit: GAP_RANGES_MAX - gaps.length, states: ["released"] } as const;
-      const { answer } = await this.#backend.query<"gaps">(query, "linearizable", readOptions);
-      if (answer.kind === "absent") return [];
+      const query = { prefix, after, limit: GAP_RANGES_MAX - gaps.length, states: ["released"] } as const;
+      const { answer } = await this.#backend.query(listGaps, query, "linearizable", readOptions);
+      if (isAbsent(answer)) return [];
       gaps.push(...answer.gaps);
       after = answer.next;
     } while (after !== undefined && gaps.length < GAP_RANGES_MAX);
@@ -340,9 +349,9 @@ class SiteRoutes {
   async #duplicates(selector: SeriesSelector, readOptions: ProposeOptions): Promise<readonly number[]> {
     const { prefix } = selector;
     const { scopeKey } = await this.#findSeries(selector);
-    const query = { kind: "validation", prefix, after: undefined, limit: 1000, onlyRepeated: true } as const;
-    const { answer } = await this.#backend.query(query, "linearizable", readOptions);
-    if (answer.kind === "absent") return [];
+    const query = { prefix, after: undefined, limit: 1000, onlyRepeated: true } as const;
+    const { answer } = await this.#backend.query(validateSeries, query, "linearizable", readOptions);
+    if (isAbsent(answer)) return [];
     const series = answer.series.filter((one) => scopeKey === undefined || scopeKey === one.scopeKey);
     const counters = new Set(series.flatMap(({ repeated }) => repeated.map(({ counter }) => counter)));
     return [...counters].sort((a, b) => a - b);
@@ -385,12 +394,12 @@ class SiteRoutes {
     const { limit = 100 } = request.query as { readonly limit?: number };
     const prefix = requestPrefix(request);
     const filter = { kinds: SITE_AUDIT_KINDS };
-    const query = { kind: "audit", prefix, newestFirst: true, after: "", limit, filter } as const;
-    const { answer } = await this.#backend.query(query, "linearizable", readOptions);
-    if (answer.kind === "absent") return [];
-    const { answer: known } = await this.#backend.query({ kind: "definition", prefix }, "local");
+    const query = { prefix, newestFirst: true, after: "", limit, filter } as const;
+    const { answer } = await this.#backend.query(listRecords, query, "linearizable", readOptions);
+    if (isAbsent(answer)) return [];
+    const { answer: known } = await this.#backend.query(readDefinition, { prefix }, "local");
     // A deleted sequence keeps its audit trail.
-    const definition = known.kind === "absent" ? (known.copy ?? defaultDefinition(prefix, 0)) : known.definition;
+    const definition = isAbsent(known) ? (known.copy ?? defaultDefinition(prefix, 0)) : known.definition;
     const scoped = await withSites(this.#backend, definition, answer.records);
     return scoped.flatMap((record) => toSiteRecords(record, this.#node, definition.step)).slice(0, limit);
   }
@@ -400,9 +409,9 @@ class SiteRoutes {
     const { prefix } = selector;
     const records: AuditRecord[] = [];
     for (const scope of (await this.#findSeries(selector)).series) {
-      const query = { kind: "counter", prefix, counter, period: "", scope } as const;
-      const { answer } = await this.#backend.query(query, "linearizable", readOptions);
-      if (answer.kind === "absent") return [];
+      const query = { prefix, counter, period: "", scope } as const;
+      const { answer } = await this.#backend.query(findCounter, query, "linearizable", readOptions);
+      if (isAbsent(answer)) return [];
       for (const { draw, changes } of answer.numbers) {
         records.push(draw, ...changes.map((change) => withScopeOfDraw(draw, change)));
       }

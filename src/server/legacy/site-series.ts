@@ -1,5 +1,6 @@
 import { type ScopeValues, scopeKeyOf, scopeValuesOf, seriesFields } from "../../sequence/public/definitions.js";
 import { normalForms, normalizedScope } from "../../sequence/public/names.js";
+import { isAbsent, readDefinition } from "../../sequence/public/queries.js";
 import type { Backend } from "../api/backend.js";
 import { invalidField } from "../api/schema/problem.js";
 import type { SiteStatistics } from "./site-statistics.js";
@@ -27,8 +28,8 @@ export async function findSeries(
   { prefix, scopeValues }: SeriesSelector,
   statistics: SiteStatistics,
 ): Promise<FoundSeries> {
-  const { answer } = await backend.query({ kind: "definition", prefix }, "local");
-  if (answer.kind === "absent") return { series: [scopeValues], scopeKey: undefined };
+  const { answer } = await backend.query(readDefinition, { prefix }, "local");
+  if (isAbsent(answer)) return { series: [scopeValues], scopeKey: undefined };
   const { scope } = answer.definition;
   if (scope === "global") return { series: [scopeValues], scopeKey: undefined };
   if (seriesFields(scope).every((field) => scopeValues[field] !== "")) {

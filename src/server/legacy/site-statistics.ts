@@ -1,5 +1,5 @@
+import type { AuditFilter } from "../../sequence/public/queries.js";
 import type { AuditRecord } from "../../sequence/public/reports.js";
-import type { AuditFilter } from "../../sequence/public/requests.js";
 import type { Backend, ClusterView } from "../api/backend.js";
 import { ownEvents } from "../api/endpoint/results.js";
 import { STRATEGY, utcSeconds } from "./site-responses.js";
@@ -51,7 +51,7 @@ export class SiteStatistics {
 
   async #catchUp(): Promise<void> {
     for (let pages = 0; pages < PAGES_PER_READ; pages++) {
-      const query = { kind: "events", prefix: this.#prefix, after: this.#after, limit: PAGE, filter: COUNTED } as const;
+      const query = { prefix: this.#prefix, after: this.#after, limit: PAGE, filter: COUNTED } as const;
       const { records, next, isMore } = await ownEvents(this.#backend, query);
       this.#after = next;
       this.isBehind = isMore;

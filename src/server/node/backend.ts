@@ -4,15 +4,8 @@ import { OperatingFailure } from "../../lib/errors.js";
 import { WireWriter } from "../../lib/protobuf-writer.js";
 import { type MemberReport, propose, type Replica, STOPPING } from "../../raft/host.js";
 import { encodeCommand, SEQUENCE_MACHINE_ID, type SequenceQueries } from "../../sequence/public/host.js";
-import { isOneSequence } from "../../sequence/public/names.js";
-import {
-  type Command,
-  type CommandResult,
-  levelOf,
-  type Query,
-  type QueryKind,
-  type SeedSettings,
-} from "../../sequence/public/requests.js";
+import { type Query, readDefinition, readEvents } from "../../sequence/public/queries.js";
+import { type Command, type CommandResult, levelOf, type SeedSettings } from "../../sequence/public/requests.js";
 import { CallerLimit } from "../api/auth/caller-limit.js";
 import type { Backend, ClusterView, MemberView, ProposeOptions, QueryResult } from "../api/backend.js";
 import { hasPlaceholder, placeholderRefusal } from "../api/numbers/placeholders.js";
@@ -23,50 +16,6 @@ import { caughtUpAndLive, commandFailure, isLive, requireLevel } from "./replica
 
 /** How many long reads one caller may have pending. They queue behind each other, so further ones would time out. */
 const LONG_READS_PER_CALLER_MAX = 64;
-/**
- * Whether a query reads much of the journal, or many rows. Such reads are limited per caller, and take turns
- * (read-turns.ts).
- */
-const IS_LONG: { readonly [Kind in QueryKind]: boolean } = {
-  status: false,
-  preview: false,
-  upcomingLimits: false,
-  definition: false,
-  definitions: false,
-  tenants: false,
-  hasCounter: false,
-  scopeSpellings: true,
-  unfinishedImports: false,
-  // `folio end-skipping` needs this query, and must not queue behind the caller's reports.
-  pendingSkips: false,
-  keyHolders: false,
-  document: false,
-  keyInUse: false,
-  otherDate: false,
-  futureDate: false,
-  number: false,
-  counterSearch: false,
-  counter: false,
-  gaps: true,
-  validation: true,
-  closings: false,
-  period: false,
-  periodEntries: true,
-  monthCounts: true,
-  periodReport: true,
-  audit: true,
-  export: true,
-  checkpoints: false,
-  events: false,
-  dryRun: false,
-  importDryRun: false,
-  otherText: false,
-  correction: false,
-  portalWarnings: false,
-  sharedNumbers: false,
-  overlaps: true,
-};
-const isLongRead = (query: Query) => IS_LONG[query.kind] || (query.kind === "number" && !isOneSequence(query.prefix));
 type ReplicaView = ReturnType<Replica["view"]>;
 
 const SEEDING = "The cluster is still creating its initial sequences.";
@@ -85,8 +34,8 @@ export class NodeBackend implements Backend {
   readonly #futureDates = new FutureDateAdvice(this);
   #writer = new WireWriter();
   readonly #longReads = new CallerLimit("long reads", LONG_READS_PER_CALLER_MAX);
-  /** Each kind of read has its own queue, so that a caller's slow search delays neither its export nor its events. */
-  readonly #turns = new Map<QueryKind, ReadTurns>();
+  /** Each query has its own queue, so that a caller's slow search delays neither its export nor its events. */
+  readonly #turns = new Map<object, ReadTurns>();
   readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
   readonly #seedIsAwaited: boolean;
   readonly #clusterFacts: ClusterFacts;
@@ -248,13 +197,14 @@ export class NodeBackend implements Backend {
     }
   }
 
-  async query<Kind extends QueryKind>(
-    query: Query<Kind>,
+  async query<Fields, Answer>(
+    query: Query<Fields, Answer>,
+    fields: NoInfer<Fields>,
     consistency: Consistency,
     options?: ProposeOptions,
-  ): Promise<QueryResult<Kind>> {
+  ): Promise<QueryResult<Awaited<Answer>>> {
     const { deadlineMs = this.#requestDeadlineMs, callerKey = "", isAborted, isBrief } = options ?? {};
-    const isLong = !isBrief && isLongRead(query);
+    const isLong = !isBrief && query.isLong?.(fields) === true;
     const freeSlot = isLong ? this.#longReads.take(callerKey) : undefined;
     try {
       if (consistency === "linearizable") await this.#caughtUp(Math.min(deadlineMs, this.#requestDeadlineMs));
@@ -262,32 +212,36 @@ export class NodeBackend implements Backend {
       // The answer for a missing definition says whether a draw may create it, which depends on the seed.
       if (
         consistency === "linearizable" &&
-        query.kind === "definition" &&
+        Object.is(query, readDefinition) &&
         !this.#seedIsAwaited &&
         !this.#seed.isApplied()
       )
         await this.proposeInternal(this.#seed.command);
       // Reads of events are queued too. They don't count against the caller's long reads, because event streams have
       // their own limit.
-      const turns = isLong || query.kind === "events" ? this.#turnsOf(query.kind) : undefined;
+      const turns = isLong || Object.is(query, readEvents) ? this.#turnsOf(query) : undefined;
       const pause = pauseWhile(turns?.pause ?? this.#queries.pause, isAborted);
-      const read = () => this.#replica.reading(() => this.#readNow(query, pause));
+      const read = () => this.#replica.reading(() => this.#readNow(query, fields, pause));
       return await (turns === undefined ? read() : turns.enqueue(callerKey, () => pause().then(read)));
     } finally {
       freeSlot?.();
     }
   }
 
-  #turnsOf(kind: QueryKind): ReadTurns {
-    const turns = this.#turns.get(kind) ?? new ReadTurns(this.#queries.pause);
-    this.#turns.set(kind, turns);
+  #turnsOf(query: object): ReadTurns {
+    const turns = this.#turns.get(query) ?? new ReadTurns(this.#queries.pause);
+    this.#turns.set(query, turns);
     return turns;
   }
 
-  async #readNow<Kind extends QueryKind>(query: Query<Kind>, pause: () => Promise<void>): Promise<QueryResult<Kind>> {
+  async #readNow<Fields, Answer>(
+    query: Query<Fields, Answer>,
+    fields: Fields,
+    pause: () => Promise<void>,
+  ): Promise<QueryResult<Awaited<Answer>>> {
     const { appliedIndex, appliedTime, level } = this.#replica;
     // The state cannot be older than its newest entry, whatever this node's clock says.
-    const answer = await this.#queries.run(query, Math.max(this.#wall(), appliedTime), level, pause);
+    const answer = await this.#queries.run(query, fields, Math.max(this.#wall(), appliedTime), level, pause);
     const { leader, commitIndex, executesCommands: clusterHealthy } = this.#viewAfter(appliedIndex);
     const lag = Math.max(0, commitIndex - appliedIndex);
     const areDrawsPaused = this.#drawPause.isPaused;

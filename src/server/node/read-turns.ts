@@ -2,7 +2,7 @@
 type Pause = () => Promise<void>;
 
 /**
- * Shares the node's thread between the reads of one kind. Each caller's reads run one at a time, in order. Those of
+ * Shares the node's thread between the reads of one query. Each caller's reads run one at a time, in order. Those of
  * different callers alternate slice by slice, so a short page never waits for another caller's whole search. Only one
  * slice starts per turn of the event loop, so that any number of readers can't hold up draws.
  */

@@ -4,11 +4,13 @@ import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
 import { numberRenderer } from "../../sequence/public/formats.js";
 import {
   type DocumentOwner,
-  type Draw,
   type FoundNumber,
+  findDocument,
+  findNumber,
+  isAbsent,
   toNumberRef,
-  type Void,
-} from "../../sequence/public/requests.js";
+} from "../../sequence/public/queries.js";
+import type { Draw, Void } from "../../sequence/public/requests.js";
 import type { Backend } from "../../server/api/backend.js";
 import { provenance } from "../../server/api/schema/caller.js";
 import type { Author, NumberStatus } from "../api/orders/backend.js";
@@ -118,8 +120,8 @@ export class OrderParts {
   /** The first number that a document has in the invoice sequence, as far as this node knows. */
   async numberOf(documentRef: string): Promise<string | undefined> {
     const { numbers, invoicePrefix: prefix } = this.#options;
-    const { answer } = await numbers.query({ kind: "document", prefix, documentRef }, "local");
-    const drawn = answer.kind === "document" ? answer.drawn : undefined;
+    const { answer } = await numbers.query(findDocument, { prefix, documentRef }, "local");
+    const drawn = isAbsent(answer) ? undefined : answer.drawn;
     const range = drawn?.ranges[0];
     return drawn && range && numberRenderer(drawn.definition, drawn.date, drawn.scope)(range.first);
   }
@@ -210,7 +212,7 @@ export class OrderParts {
     // Trying the current sequence first usually saves searching all others.
     for (const prefix of [this.#options.invoicePrefix, undefined]) {
       // The order was just read or changed here, so this node is up to date.
-      const { answer } = await this.#options.numbers.query({ kind: "number", prefix, fullNumber }, "local");
+      const { answer } = await this.#options.numbers.query(findNumber, { prefix, fullNumber }, "local");
       const found = answer.numbers.findLast(isOfOrder);
       if (found !== undefined) return found;
     }

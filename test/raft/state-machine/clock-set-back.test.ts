@@ -2,6 +2,7 @@ import t from "tap";
 import type { Entry } from "../../../src/raft/core/types.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { Command } from "../../../src/sequence/command.js";
+import { listRecords } from "../../../src/sequence/public/queries.js";
 import type { CommandResult, Drawn } from "../../../src/sequence/result.js";
 import { configure, DAY_MS, draw, fullNumbers, NOBODY, NumberingWorld, seed } from "../../sequence/world.js";
 import { LogWriter, nodeFromSnapshot, SequenceNode } from "./sequence-node.js";
@@ -154,7 +155,7 @@ t.test("audit queries by time also find records written after the clock was set 
   world.time += DAY_MS;
   world.drawn(draw("P"));
   const timesOf = async (filter: { readonly from?: number; readonly to?: number }) => {
-    const { records } = await world.found({ kind: "audit", prefix: "P", after: "", limit: 100, filter });
+    const { records } = await world.found(listRecords, { prefix: "P", after: "", limit: 100, filter });
     return records.map(({ time }) => time - PRESENT);
   };
   t.same(await timesOf({ to: PRESENT + DAY_MS }), [0, 1000]);

@@ -11,6 +11,7 @@ import type { Command } from "../../../src/sequence/command.js";
 import { decodeCommand, encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
 import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID } from "../../../src/sequence/machine/sequence-machine.js";
+import { listRecords } from "../../../src/sequence/public/queries.js";
 import { LogWriter, nodeFromSnapshot, SequenceNode } from "../../raft/state-machine/sequence-node.js";
 import { SHELF_MACHINE_ID, ShelfMachine, shelfMove } from "../../raft/state-machine/shelf.js";
 import { levelRaise } from "../../raft/state-machine/tally-node.js";
@@ -86,10 +87,10 @@ t.test("the cluster's audit trail names a failed command and who sent it", async
   // Add enough entries that the query has to find the failure through the audit index.
   for (let request = 2; request < 100; request++) node.apply(log.one(SESSION, request, draw("A")));
   const reading = { pause: async () => {}, appliedIndex: () => node.replicated.applied.index, setBackMs: () => 0 };
-  const query = { kind: "audit", after: "", limit: 10, filter: { kinds: ["commandFailed"] } } as const;
+  const query = { after: "", limit: 10, filter: { kinds: ["commandFailed"] } } as const;
   const delivering = setInterval(() => node.flush());
   t.teardown(() => clearInterval(delivering));
-  t.match(await new SequenceQueries(node.state, node.machine, reading).run(query, log.time), {
+  t.match(await new SequenceQueries(node.state, node.machine, reading).run(listRecords, query, log.time), {
     records: [{ kind: "commandFailed", messageId: "3-0", action: "draw A", clientId: "doomed" }],
   });
 });

@@ -1,5 +1,6 @@
 import type { Test } from "tap";
 import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
+import { buildPeriodReport, findPeriod, isAbsent } from "../../../src/sequence/public/queries.js";
 import { hasCommit, RELEASED_LEVELS, RELEASES } from "../../cluster/harness/earlier-version.js";
 import type { Choice } from "../choice.js";
 import { loadRelease } from "./release.js";
@@ -19,31 +20,44 @@ function withoutFirstJumps(name: string, value: unknown): unknown {
   return value.filter(({ reason }) => !reason.startsWith("the counter began above"));
 }
 
+/** 0.24.0 names a query by a field `kind`, which its answer repeats. */
+function askingByKind(Released: typeof SequenceQueries) {
+  return (replayer: Replayer): Pick<SequenceQueries, "run"> => {
+    const queries = Object(replayer.queries(Released));
+    return {
+      run: async (query, fields, ...rest) => {
+        const kind = Object.is(query, findPeriod) ? "period" : "periodReport";
+        const answer = await queries.run({ kind, ...fields }, ...rest);
+        return answer.kind === kind ? { ...answer, kind: undefined } : answer;
+      },
+    };
+  };
+}
+
 /** Replays a log, and returns the report of each sequence and period as JSON. */
 async function writeReports(
   version: Version,
-  Queries: typeof SequenceQueries,
+  queriesOf: (replayer: Replayer) => Pick<SequenceQueries, "run">,
   entries: readonly string[],
 ): Promise<string[]> {
   const replayer = new Replayer(version);
   for (const entry of entries) replayer.apply(entry);
   await replayer.flush();
-  const queries = replayer.queries(Queries);
+  const queries = queriesOf(replayer);
   const reports: string[] = [];
   for (const prefix of ["A", "B", "A1"]) {
     for (const period of PERIODS) {
-      const found = await queries.run({ kind: "period", prefix, period }, NOW, level);
-      if (found.kind !== "period" || found.days === undefined) continue;
+      const found = await queries.run(findPeriod, { prefix, period }, NOW, level);
+      if (isAbsent(found) || found.days === undefined) continue;
       const { days, calendars } = found;
       const query = {
-        kind: "periodReport",
         prefix,
         days,
         calendars,
         record: Number.MAX_SAFE_INTEGER,
         time: NOW,
       } as const;
-      reports.push(JSON.stringify(await queries.run(query, NOW, level), withoutFirstJumps));
+      reports.push(JSON.stringify(await queries.run(buildPeriodReport, query, NOW, level), withoutFirstJumps));
     }
   }
   await replayer.finish();
@@ -56,8 +70,8 @@ export function testReports(t: Test, choose: Choice): void {
     const release = await loadRelease(commit);
     const all: string[] = [];
     for (const { name, entries } of choose(RELEASED_LEVELS).flatMap((released) => readRecording(released.level).logs)) {
-      const reports = await writeReports(THIS_VERSION, SequenceQueries, entries);
-      t.same(reports, await writeReports(release, release.SequenceQueries, entries), name);
+      const reports = await writeReports(THIS_VERSION, (replayer) => replayer.queries(SequenceQueries), entries);
+      t.same(reports, await writeReports(release, askingByKind(release.SequenceQueries), entries), name);
       all.push(...reports);
     }
     const lists = ["series", "gaps", "open", "changes", "after_close", "other_periods", "jumps"];

@@ -1,5 +1,6 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { listPendingSkips, tryDefinitions } from "../../../src/sequence/public/queries.js";
 import { ChangingSequence, PREFIX } from "../draws/changing-sequence.js";
 import { batch, configure, DAY_MS, importing } from "../world.js";
 
@@ -56,7 +57,7 @@ t.test("a lost change of format and rule that is redone starts the distance abov
   // Level 15 carried the counter after the restore's skip, where today's dry run proposes the reset's 470.
   const changeAsLevel15: Action = async ({ world }) => {
     const command = configure(PREFIX, NEW_FORM);
-    const proposed = (await world.found({ kind: "dryRun", commands: [command] })).outcomes[0]?.resetCounters;
+    const proposed = (await world.found(tryDefinitions, [command]))[0]?.resetCounters;
     const counters = proposed?.counters.map((one) => ({ ...one, counter: 570 })) ?? [];
     world.apply({ ...command, resetCounters: proposed && { ...proposed, counters } });
   };
@@ -92,7 +93,7 @@ t.test("a counter that has skipped skips again if a redone change of format rais
   const [old, other] = [{ template: "A{SEQ}" }, { template: "B{SEQ}" }];
   const actions = [resetTo(500), draw, change(other), resetTo(0), draw, restore, change(old)];
   const sequence = await play(old.template, actions);
-  t.match(await sequence.world.found({ kind: "pendingSkips" }), { counters: [{ prefix: PREFIX }] });
+  t.match(await sequence.world.found(listPendingSkips, {}), { counters: [{ prefix: PREFIX }] });
   t.same([sequence.number(), sequence.number()], ["A602", "A603"]);
 });
 

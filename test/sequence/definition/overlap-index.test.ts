@@ -3,6 +3,7 @@ import fc from "fast-check";
 import t from "tap";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import { NumbersInUse, type SharedNumber } from "../../../src/sequence/definition/overlap-index.js";
+import { findSharedNumbers, listDefinitions } from "../../../src/sequence/public/queries.js";
 import { configure, NOBODY, NumberingWorld } from "../world.js";
 
 // Two sequences overlap if they can produce the same full number. For example, "1{SEQ:8}" and "10{SEQ:7}" both produce
@@ -13,7 +14,7 @@ const candidate: Definition = { ...defaultDefinition("NEW", 0), template: "1{SEQ
 
 /** An existing sequence that overlaps with `definition`, and a number that both can produce. */
 async function sharedBy(world: NumberingWorld, definition: Definition = candidate): Promise<SharedNumber | undefined> {
-  const response = await world.query({ kind: "sharedNumbers", definitions: [definition] });
+  const response = await world.query(findSharedNumbers, { definitions: [definition] });
   return response.shared[0];
 }
 
@@ -56,7 +57,7 @@ t.test("the index reflects changes made while definitions are being loaded", asy
     world.configured("Z", { template: "Z{SEQ:7}" });
     world.configured("A", { template: "14{SEQ:7}" });
   });
-  const response = await queries.run({ kind: "sharedNumbers", definitions: [candidate] }, world.time);
+  const response = await queries.run(findSharedNumbers, { definitions: [candidate] }, world.time);
   t.ok(pauses > 1, "the definitions were loaded in several steps");
   t.match(response, { shared: [{ prefix: "A" }] });
   world.apply(remove("A"));
@@ -73,7 +74,7 @@ t.test("definitions in a list are checked for overlaps as if they were created o
     { ...candidate, prefix: "TWICE" },
     { ...candidate, prefix: "TWICE" },
   ];
-  const response = await world.query({ kind: "sharedNumbers", definitions });
+  const response = await world.query(findSharedNumbers, { definitions });
   t.match(
     response,
     { shared: [undefined, undefined, { prefix: "NEW" }, undefined] },
@@ -104,7 +105,7 @@ t.test("an incrementally updated index agrees with one rebuilt from all definiti
     const world = new NumberingWorld();
     await sharedBy(world);
     for (const command of changes) world.apply(command);
-    const page = await world.query({ kind: "definitions", after: "", limit: 100 });
+    const page = await world.query(listDefinitions, { after: "", limit: 100 });
     const freshIndex = new NumbersInUse();
     for (const definition of page.definitions) freshIndex.add(definition);
     const definition = { ...defaultDefinition("NEW", 0), template: text };

@@ -1,12 +1,12 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import { findNumber, listGaps, validateSeries } from "../../../src/sequence/public/queries.js";
 import { batch, configure, draw, NumberingWorld, release, voided } from "../world.js";
 
 /** The sequence's gaps, each as "period: first to last, reason". */
 async function gaps(world: NumberingWorld, prefix = "P"): Promise<readonly string[]> {
-  const response = await world.found({
-    kind: "gaps",
+  const response = await world.found(listGaps, {
     prefix,
     after: undefined,
     limit: 1000,
@@ -20,7 +20,7 @@ async function gaps(world: NumberingWorld, prefix = "P"): Promise<readonly strin
 
 /** Checks that validation finds no problem in sequence P, and returns how many skipped numbers it counted. */
 async function skipped(world: NumberingWorld): Promise<number> {
-  const response = await world.found({ kind: "validation", prefix: "P", after: undefined, limit: 1000 });
+  const response = await world.found(validateSeries, { prefix: "P", after: undefined, limit: 1000 });
   t.same(
     response.series.flatMap(({ problems }) => problems),
     [],
@@ -109,7 +109,7 @@ t.test(
     t.same(await gaps(world), ["2027: 2 to 2, of December"]);
     world.time = Date.UTC(2028, 0, 2);
     t.equal(world.drawn(draw("P")).period, "2028", "a year that was never used as a fiscal year keeps its plain name");
-    const found = await world.query({ kind: "number", fullNumber: "202701-0001", prefix: "P" });
+    const found = await world.query(findNumber, { fullNumber: "202701-0001", prefix: "P" });
     t.match(found, { numbers: [{ period: "2027-FY01", counter: 1 }] });
   },
 );

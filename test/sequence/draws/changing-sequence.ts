@@ -1,5 +1,6 @@
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import { skipAhead } from "../../../src/sequence/machine/restore/safety-distance.js";
+import { tryDefinitions } from "../../../src/sequence/public/queries.js";
 import type { OfflineNode } from "../../../src/server/recovery/rebuild/offline-node.js";
 import { configure, draw, NOBODY, NOWHERE, NumberingWorld, reset } from "../world.js";
 
@@ -22,7 +23,7 @@ export class ChangingSequence {
   async change(change: DefinitionChange): Promise<boolean> {
     const { world } = this;
     const command = configure(PREFIX, change);
-    const { outcomes } = await world.found({ kind: "dryRun", commands: [command] });
+    const outcomes = await world.found(tryDefinitions, [command]);
     return world.apply({ ...command, resetCounters: outcomes[0]?.resetCounters }).kind === "configured";
   }
 

@@ -1,5 +1,6 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { listRecords } from "../../../src/sequence/public/queries.js";
 import { batch, draw, fullNumbers, NOWHERE, NumberingWorld, reset } from "../world.js";
 
 t.test("a document keeps its number when its date changes, even to a different year", async (t) => {
@@ -41,7 +42,7 @@ t.test(
     t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000002");
     t.equal(world.number("T1", { documentRef: "7" }), "T1000002");
     t.equal(world.number("T1", { documentRef: "7", idempotencyKey: "seven" }), "T1000002");
-    const trail = await world.query({ kind: "audit", prefix: "T1", after: "", limit: 9, filter: { kinds: ["drawn"] } });
+    const trail = await world.query(listRecords, { prefix: "T1", after: "", limit: 9, filter: { kinds: ["drawn"] } });
     t.match(trail, { records: [{}, {}, {}], next: undefined }, "the audit trail has all three draws");
   },
 );

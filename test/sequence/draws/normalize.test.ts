@@ -1,5 +1,6 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { readStatus } from "../../../src/sequence/public/queries.js";
 import { batch, draw, fullNumbers, NOWHERE, NumberingWorld, reset } from "../world.js";
 
 // Site names and document ids that differ only in Unicode form or whitespace count as the same, even if an older level
@@ -18,7 +19,7 @@ function worldOfSites(level: number): NumberingWorld {
 }
 
 async function nextOf(world: NumberingWorld, site: string): Promise<string | undefined> {
-  return (await world.found({ kind: "status", prefix: "BX", ...at(site) })).nextFullNumber;
+  return (await world.found(readStatus, { prefix: "BX", ...at(site) })).nextFullNumber;
 }
 
 t.test("site names that differ only in Unicode form or whitespace share one counter", async (t) => {

@@ -4,6 +4,14 @@ import { daysOfPeriod } from "../../../src/sequence/definition/closed-periods.js
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import { type GrantedRanges, RANGES_MAX } from "../../../src/sequence/definition/ranges.js";
 import {
+  buildPeriodReport,
+  findPeriod,
+  listGaps,
+  listUpcomingLimits,
+  previewNumbers,
+  readStatus,
+} from "../../../src/sequence/public/queries.js";
+import {
   batch,
   closePeriod,
   configure,
@@ -37,7 +45,7 @@ function withRanges(ranges: GrantedRanges, more: DefinitionChange = {}): Numberi
 
 /** The skipped numbers of FE, each gap as "first-last reason". */
 async function gaps(world: NumberingWorld): Promise<string[]> {
-  const page = await world.found({ kind: "gaps", prefix: "FE", after: undefined, limit: 100, states: ["skipped"] });
+  const page = await world.found(listGaps, { prefix: "FE", after: undefined, limit: 100, states: ["skipped"] });
   return page.gaps.map(({ first, last, changes }) => `${first}-${last} ${changes.at(-1)?.reason}`);
 }
 
@@ -45,10 +53,9 @@ async function gaps(world: NumberingWorld): Promise<string[]> {
  * The total, gaps and jumps in FE's report for a period. It covers the first 1000 audit records, which is all of them.
  */
 async function report(world: NumberingWorld, period = "2026-11") {
-  const { calendars, definition } = await world.found({ kind: "period", prefix: "FE", period });
+  const { calendars, definition } = await world.found(findPeriod, { prefix: "FE", period });
   const days = daysOfPeriod(definition, period) ?? { first: 0, last: 0 };
-  const { lists } = await world.found({
-    kind: "periodReport",
+  const { lists } = await world.found(buildPeriodReport, {
     prefix: "FE",
     days,
     calendars,
@@ -186,8 +193,8 @@ t.test("a status counts the next range after the used-up one has been dropped", 
   const world = withRanges([range(101, 200, "2027-06-30"), next], { profile: "granted" });
   world.drawn(batch("FE", 100));
   world.configured("FE", { ranges: [next] });
-  t.same((await world.found({ kind: "upcomingLimits" })).near, []);
-  t.not((await world.found({ kind: "status", prefix: "FE", scope: NOWHERE })).remaining, 0);
+  t.same((await world.found(listUpcomingLimits, {})).near, []);
+  t.not((await world.found(readStatus, { prefix: "FE", scope: NOWHERE })).remaining, 0);
   t.equal(world.number("FE"), "FE501");
 });
 
@@ -245,14 +252,14 @@ t.test("a status and a preview count and show every range that can still be used
   world.drawn(batch("FE", 1000));
   world.drawn(batch("FE", 99));
   const asked = { prefix: "FE", scope: NOWHERE };
-  t.match(await world.found({ kind: "status", ...asked }), { nextCounter: 1100, remaining: 6 });
-  t.same((await world.found({ kind: "preview", ...asked, count: 3 })).fullNumbers, ["FE1100", "FE1501", "FE1502"]);
+  t.match(await world.found(readStatus, { ...asked }), { nextCounter: 1100, remaining: 6 });
+  t.same((await world.found(previewNumbers, { ...asked, count: 3 })).fullNumbers, ["FE1100", "FE1501", "FE1502"]);
 });
 
 t.test("warnings about exhaustion and expiry only consider the ranges that can still be used", async (t) => {
   const world = withRanges([range(1, 100, "2027-12-31")]);
   // The kinds of limit that FE is close to: "range" (its numbers are running out) or "validity" (its dates are).
-  const near = async () => (await world.found({ kind: "upcomingLimits" })).near.map((limit) => limit.kind);
+  const near = async () => (await world.found(listUpcomingLimits, {})).near.map((limit) => limit.kind);
   const setNext = (...next: ReturnType<typeof range>[]) =>
     world.configured("FE", { ranges: [range(1, 100, "2027-12-31"), ...next] });
   world.drawn(batch("FE", 100));

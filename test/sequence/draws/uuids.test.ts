@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { findDocument, listRecords } from "../../../src/sequence/public/queries.js";
 import { isUuid, otherCases, storedCase } from "../../../src/sequence/state/normalize.js";
 import { confirm, draw, fullNumbers, importing, NOBODY, NumberingWorld, reserve, voided } from "../world.js";
 
@@ -23,7 +24,7 @@ function worldAt(level: number): NumberingWorld {
 
 /** The full number that a lookup by document returns. */
 async function found(world: NumberingWorld, documentRef: string): Promise<string | undefined> {
-  const { drawn } = await world.found({ kind: "document", prefix: "INV", documentRef });
+  const { drawn } = await world.found(findDocument, { prefix: "INV", documentRef });
   return drawn && fullNumbers(drawn).join();
 }
 
@@ -31,7 +32,7 @@ async function found(world: NumberingWorld, documentRef: string): Promise<string
 async function audited(world: NumberingWorld, documentRef: string): Promise<readonly (string | undefined)[]> {
   const filter = { documentRef, kinds: ["drawn"] } as const;
   const page = { prefix: "INV", after: "", limit: 9, newestFirst: true, filter };
-  return (await world.found({ kind: "audit", ...page })).records.map((record) => record.documentRef);
+  return (await world.found(listRecords, { ...page })).records.map((record) => record.documentRef);
 }
 
 t.test("a UUID is one document in any letter case, and is shown as it was sent", async (t) => {

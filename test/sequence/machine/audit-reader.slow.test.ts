@@ -1,6 +1,13 @@
 import t from "tap";
 import type { AuditRecord } from "../../../src/sequence/audit-trail.js";
-import type { Found, Query } from "../../../src/sequence/query.js";
+import {
+  type EventPage,
+  type EventSearch,
+  listRecords,
+  type RecordPage,
+  type RecordSearch,
+  readEvents,
+} from "../../../src/sequence/public/queries.js";
 import type { Draw } from "../../../src/sequence/state/draw-request.js";
 import {
   batch,
@@ -21,10 +28,10 @@ import {
 // A message id such as "3-1" names a command: log entry 3, position 1. It also serves as a cursor. When the event feed
 // splits a large batch, it adds a third part: "3-0-300" ends after the batch's first 300 numbers.
 
-type Asked = Partial<Omit<Query<"audit">, "kind">>;
+type Asked = Partial<RecordSearch>;
 
-function page(world: NumberingWorld, asked: Asked): Promise<Found<"audit">> {
-  return world.found({ kind: "audit", after: "", limit: 100, filter: {}, ...asked });
+function page(world: NumberingWorld, asked: Asked): Promise<RecordPage> {
+  return world.found(listRecords, { after: "", limit: 100, filter: {}, ...asked });
 }
 
 /** All pages, one after the other. */
@@ -32,15 +39,15 @@ async function all(world: NumberingWorld, asked: Asked): Promise<{ records: Audi
   const records: AuditRecord[] = [];
   let pages = 0;
   for (let after: string | undefined = asked.after ?? ""; after !== undefined; pages++) {
-    const { records: more, next }: Found<"audit"> = await page(world, { ...asked, after });
+    const { records: more, next }: RecordPage = await page(world, { ...asked, after });
     records.push(...more);
     after = next;
   }
   return { records, pages };
 }
 
-function events(world: NumberingWorld, asked: Partial<Omit<Query<"events">, "kind">> = {}): Promise<Found<"events">> {
-  return world.found({ kind: "events", after: "", limit: 100, filter: {}, ...asked });
+function events(world: NumberingWorld, asked: Partial<EventSearch> = {}): Promise<EventPage> {
+  return world.found(readEvents, { after: "", limit: 100, filter: {}, ...asked });
 }
 
 const idsOf = (records: readonly AuditRecord[]) => records.map(({ messageId }) => messageId);
@@ -80,7 +87,7 @@ t.test(
         t.same([ascending.pages, descending.pages], [min, min], "no empty page follows the last one");
       }
     }
-    t.same(await world.query({ kind: "audit", prefix: "NONE", after: "", limit: 1, filter: {} }), { kind: "absent" });
+    t.same(await world.query(listRecords, { prefix: "NONE", after: "", limit: 1, filter: {} }), { kind: "absent" });
   },
 );
 
@@ -152,7 +159,7 @@ t.test("filtering a long journal by document doesn't require a full scan, with o
   t.same(idsOf((await page(world, { prefix: "A", filter: one })).records), ["1-0"]);
   t.same(idsOf((await page(world, { filter: one })).records), ["1-0", "2-0"]);
   t.same(idsOf((await page(world, { filter: one, newestFirst: true })).records), ["2-0", "1-0"]);
-  t.same(await page(world, { filter: { documentRef: "order-2" } }), { kind: "audit", records: [], next: undefined });
+  t.same(await page(world, { filter: { documentRef: "order-2" } }), { records: [], next: undefined });
   const composedOtherwise = " A\u0308rger 7";
   t.same(idsOf((await page(world, { filter: { documentRef: composedOtherwise } })).records), ["3-0"]);
   t.same((await page(world, { filter: { ...one, kinds: ["reset"] } })).records, []);

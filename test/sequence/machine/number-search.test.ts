@@ -1,10 +1,11 @@
 import t from "tap";
+import { findNumber } from "../../../src/sequence/public/queries.js";
 import { batch, configure, draw, NOBODY, NOWHERE, NumberingWorld, reset } from "../world.js";
 
 // A message id such as "2-3" names the command that drew a number: log entry 2, position 3.
 
 async function find(world: NumberingWorld, fullNumber: string, prefix?: string) {
-  const response = await world.query({ kind: "number", fullNumber, prefix });
+  const response = await world.query(findNumber, { fullNumber, prefix });
   return response.numbers.map(({ counter, draw }) => ({ prefix: draw.prefix, counter, messageId: draw.messageId }));
 }
 
@@ -15,7 +16,7 @@ t.test("looking up a full number returns who drew it, when, and for which docume
   const clerk = { ...NOBODY, generatedBy: "maria" };
   const drawn = world.drawn(draw("RE", { documentRef: "order-7", provenance: clerk }));
   world.drawn(batch("RE", 5));
-  const response = await world.query({ kind: "number", fullNumber: "RE-2026-00017", prefix: undefined });
+  const response = await world.query(findNumber, { fullNumber: "RE-2026-00017", prefix: undefined });
   t.match(response, {
     numbers: [
       {

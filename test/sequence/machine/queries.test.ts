@@ -1,4 +1,11 @@
 import t from "tap";
+import {
+  listDefinitions,
+  listRecords,
+  previewNumbers,
+  readDefinition,
+  readStatus,
+} from "../../../src/sequence/public/queries.js";
 import { batch, configure, DAY_MS, draw, NOBODY, NOWHERE, NumberingWorld, reset } from "../world.js";
 
 // A message id such as "1-2" names a command: log entry 1, position 2. Audit queries also use it as their cursor.
@@ -13,19 +20,19 @@ const CLERK = {
 };
 
 function status(world: NumberingWorld, prefix: string, scope = NOWHERE) {
-  return world.found({ kind: "status", prefix, scope });
+  return world.found(readStatus, { prefix, scope });
 }
 
 function audit(world: NumberingWorld, prefix: string, more: { after?: string; limit?: number; filter?: object } = {}) {
-  return world.found({ kind: "audit", prefix, after: "", limit: 100, filter: {}, ...more });
+  return world.found(listRecords, { prefix, after: "", limit: 100, filter: {}, ...more });
 }
 
 t.test("every query returns 'absent' for an unknown prefix", async (t) => {
   const world = new NumberingWorld();
-  t.same(await world.query({ kind: "status", prefix: "SG", scope: NOWHERE }), { kind: "absent" });
-  t.same(await world.query({ kind: "definition", prefix: "SG" }), { kind: "absent" });
-  t.same(await world.query({ kind: "preview", prefix: "SG", scope: NOWHERE, count: 1 }), { kind: "absent" });
-  t.same(await world.query({ kind: "audit", prefix: "SG", after: "", limit: 1, filter: {} }), { kind: "absent" });
+  t.same(await world.query(readStatus, { prefix: "SG", scope: NOWHERE }), { kind: "absent" });
+  t.same(await world.query(readDefinition, { prefix: "SG" }), { kind: "absent" });
+  t.same(await world.query(previewNumbers, { prefix: "SG", scope: NOWHERE, count: 1 }), { kind: "absent" });
+  t.same(await world.query(listRecords, { prefix: "SG", after: "", limit: 1, filter: {} }), { kind: "absent" });
 });
 
 t.test("a status query returns the current series' counter and the total issued across all series", async (t) => {
@@ -79,8 +86,8 @@ t.test("a preview returns the upcoming numbers without consuming them", async (t
   const world = new NumberingWorld();
   world.configured("P", { step: 5, maximum: 18 });
   world.number("P");
-  const preview = await world.found({ kind: "preview", prefix: "P", scope: NOWHERE, count: 5 });
-  t.same(preview, { kind: "preview", fullNumbers: ["P000006", "P000011", "P000016"], period: "", refusal: undefined });
+  const preview = await world.found(previewNumbers, { prefix: "P", scope: NOWHERE, count: 5 });
+  t.same(preview, { fullNumbers: ["P000006", "P000011", "P000016"], period: "", refusal: undefined });
   t.equal(world.number("P"), "P000006");
 });
 
@@ -92,12 +99,12 @@ t.test("definitions are paginated in prefix order, and each is listed at its lat
   const seen: string[] = [];
   for (let after: string | undefined = ""; after !== undefined; ) {
     const page: { definitions: readonly { prefix: string; step: number }[]; next: string | undefined } =
-      await world.found({ kind: "definitions", after, limit: 2 });
+      await world.found(listDefinitions, { after, limit: 2 });
     seen.push(...page.definitions.map(({ prefix, step }) => `${prefix}:${step}`));
     after = page.next;
   }
   t.same(seen, ["A:1", "A-1:1", "A.1:1", "A0:2", "B:1", "a:1"]);
-  t.match(await world.found({ kind: "definition", prefix: "A0" }), { definition: { version: 2, explicit: true } });
+  t.match(await world.found(readDefinition, { prefix: "A0" }), { definition: { version: 2, explicit: true } });
 });
 
 t.test("the audit trail lists who did what, in order, and omits commands that had no effect", async (t) => {
@@ -242,7 +249,7 @@ t.test("audit filters return only matching records, and a search with no matches
 t.test("an audit cursor that isn't a valid message id returns an empty page", async (t) => {
   const world = new NumberingWorld();
   world.number("P");
-  t.same(await audit(world, "P", { after: "soon" }), { kind: "audit", records: [], next: undefined });
+  t.same(await audit(world, "P", { after: "soon" }), { records: [], next: undefined });
 });
 
 t.test("an audit search pauses between slices, so that the node can do other work", async (t) => {
@@ -252,7 +259,7 @@ t.test("an audit search pauses between slices, so that the node can do other wor
   const queries = world.queries(async () => {
     pauses++;
   });
-  const search = { kind: "audit", prefix: "SG", after: "", limit: 1000, filter: { clientId: "nobody" } } as const;
-  t.match(await queries.run(search, world.time), { records: [] });
+  const search = { prefix: "SG", after: "", limit: 1000, filter: { clientId: "nobody" } } as const;
+  t.match(await queries.run(listRecords, search, world.time), { records: [] });
   t.ok(pauses >= 8, `${pauses} pauses in a read of 800 commands`);
 });

@@ -1,13 +1,25 @@
 import t from "tap";
 import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import type { Query, QueryKind } from "../../../src/sequence/query.js";
+import {
+  exportRecords,
+  findCounter,
+  findNumber,
+  findSharedNumbers,
+  isAbsent,
+  listGaps,
+  listRecords,
+  previewNumbers,
+  type Query,
+  readStatus,
+} from "../../../src/sequence/public/queries.js";
+import { type Question, question } from "../questions.js";
 import { configure, DAY_MS, draw, importing, NumberingWorld, release, reserve, voided } from "../world.js";
 
 // Checks how much work queries do, by counting the rows that they read. Keys that start with "j/" are the journal's
 // entries.
 
 /** Runs a query, and returns its answer and the keys of its single-row reads. Range scans aren't counted. */
-async function readsFor<Kind extends QueryKind>(world: NumberingWorld, query: Query<Kind>) {
+async function readsFor<Fields, Answer>(world: NumberingWorld, query: Query<Fields, Answer>, fields: NoInfer<Fields>) {
   const { state } = world;
   const keys: string[] = [];
   const get = state.get.bind(state);
@@ -15,7 +27,7 @@ async function readsFor<Kind extends QueryKind>(world: NumberingWorld, query: Qu
     keys.push(key);
     return get(key);
   };
-  const answer = await world.found(query);
+  const answer = await world.found(query, fields);
   state.get = get;
   return { keys, answer };
 }
@@ -32,8 +44,8 @@ async function worldOf(sequences: number): Promise<NumberingWorld> {
 }
 
 t.test("a number lookup reads only the sequences that could have issued it, no matter how many exist", async (t) => {
-  const question: Query = { kind: "number", fullNumber: "C7-0001", prefix: undefined };
-  const [few, many] = [await readsFor(await worldOf(10), question), await readsFor(await worldOf(500), question)];
+  const lookUp = (world: NumberingWorld) => readsFor(world, findNumber, { fullNumber: "C7-0001", prefix: undefined });
+  const [few, many] = [await lookUp(await worldOf(10)), await lookUp(await worldOf(500))];
   t.match(few.answer, { numbers: [{ fullNumber: "C7-0001" }] });
   t.match(many.answer, { numbers: [{ fullNumber: "C7-0001" }] });
   t.equal(many.keys.length, few.keys.length);
@@ -43,7 +55,7 @@ t.test(
   "after startup, the first overlap check for a new definition doesn't read every stored definition individually",
   async (t) => {
     const definitions = [{ ...defaultDefinition("C7-0", 0), template: "{PREFIX}{SEQ:3}" }];
-    const { keys, answer } = await readsFor(await worldOf(500), { kind: "sharedNumbers", definitions });
+    const { keys, answer } = await readsFor(await worldOf(500), findSharedNumbers, { definitions });
     t.match(answer, { shared: [{ prefix: "C7-" }] });
     // The only row that is read on its own is the count of format changes.
     t.same(keys, ["m1/formats"], "the definitions are read in pages");
@@ -59,15 +71,15 @@ t.test("listing a page of gaps reads each journal entry only once", async (t) =>
   world.entry(Array.from({ length: 100 }, () => draw("P")));
   world.entry(Array.from({ length: 50 }, (_, index) => voided("P", 601 + 2 * index)));
   const states = ["skipped", "void"] as const;
-  const { keys, answer } = await readsFor(world, { kind: "gaps", prefix: "P", after: undefined, limit: 1000, states });
+  const { keys, answer } = await readsFor(world, listGaps, { prefix: "P", after: undefined, limit: 1000, states });
   const { gaps } = answer;
   t.equal(gaps.length, 350);
   t.ok(gaps.every(({ changes }) => changes.length === 1));
   const entries = keys.filter((key) => key.startsWith("j/"));
   t.same(entries, [...new Set(entries)]);
-  const released = { kind: "gaps", prefix: "P", after: undefined, limit: 1000, states: ["released"] } as const;
+  const released = { prefix: "P", after: undefined, limit: 1000, states: ["released"] } as const;
   t.same(
-    (await readsFor(world, released)).keys.filter((key) => key.startsWith("j/")),
+    (await readsFor(world, listGaps, released)).keys.filter((key) => key.startsWith("j/")),
     [],
     "listing only released gaps reads no journal entries",
   );
@@ -95,15 +107,12 @@ t.test("concurrent lookups of numbers in the same log entry share a single read"
   const found = await Promise.all(
     Array.from({ length: 100 }, (_, index) => {
       const fullNumber = `P${String(index + 1).padStart(6, "0")}`;
-      return queries.run(
-        index % 2 === 0
-          ? { kind: "number", fullNumber, prefix: "P" }
-          : { kind: "counter", prefix: "P", counter: index + 1, period: "", scope },
-        world.time,
-      );
+      return index % 2 === 0
+        ? queries.run(findNumber, { fullNumber, prefix: "P" }, world.time)
+        : queries.run(findCounter, { prefix: "P", counter: index + 1, period: "", scope }, world.time);
     }),
   );
-  t.ok(found.every((response) => response.kind !== "absent" && response.numbers.length === 1));
+  t.ok(found.every((response) => !isAbsent(response) && response.numbers.length === 1));
   t.equal(blocks, 1);
   t.equal(scans, 99, "each lookup needs one scan to find its entry, except that of the entry's first number");
   t.ok(pauses <= 200, "no lookup waits for the ones before it");
@@ -117,14 +126,14 @@ t.test("the current holder of a reissued number is found without reading all of 
     world.apply(release({ prefix: "P", counter: 1 }));
   }
   world.number("P", { documentRef: "last" });
-  const question = { kind: "number", fullNumber: "P000001", prefix: "P" } as const;
-  const all = await readsFor(world, question);
-  const newest = await readsFor(world, { ...question, maxDraws: 2 });
+  const search = { fullNumber: "P000001", prefix: "P" } as const;
+  const all = await readsFor(world, findNumber, search);
+  const newest = await readsFor(world, findNumber, { ...search, maxDraws: 2 });
   t.equal(all.answer.numbers.length, 51);
   t.same(newest.answer.numbers, all.answer.numbers.slice(-2));
   t.ok(newest.keys.filter((key) => key.startsWith("j/")).length <= 4);
   world.configured("P", { template: "{PREFIX}{SEQ:7}" });
-  t.match((await world.found({ ...question, maxDraws: 2 })).numbers, [{}, { draw: { documentRef: "last" } }]);
+  t.match((await world.found(findNumber, { ...search, maxDraws: 2 })).numbers, [{}, { draw: { documentRef: "last" } }]);
 });
 
 t.test("draws that reuse released numbers don't rescan the reserved numbers each time", async (t) => {
@@ -150,7 +159,7 @@ t.test("draws that reuse released numbers don't rescan the reserved numbers each
     looks = 0;
     tables.putPool(series, { ...pool, ranges: watched });
     const scope = { site: "", partition: "", documentType: "" };
-    const response = await world.found({ kind: "preview", prefix: "P", scope, count: 1 });
+    const response = await world.found(previewNumbers, { prefix: "P", scope, count: 1 });
     tables.putPool(series, pool);
     return response.fullNumbers[0];
   };
@@ -176,17 +185,17 @@ t.test("a read is cancelled when its caller disconnects, and queued reads procee
   });
   // A query calls this when it pauses. Rejecting tells it that its caller has disconnected.
   const left = () => Promise.reject(new Error("gone"));
-  const questions: readonly Query[] = [
-    { kind: "number", fullNumber: "P000001", prefix: undefined },
-    { kind: "gaps", prefix: "P", after: undefined, limit: 1000, states: ["void"] },
-    { kind: "audit", after: "", limit: 1000, filter: {} },
-    { kind: "export", prefix: "P", after: 0, until: 0 },
+  const questions: readonly Question[] = [
+    question(findNumber, { fullNumber: "P000001", prefix: undefined }),
+    question(listGaps, { prefix: "P", after: undefined, limit: 1000, states: ["void"] }),
+    question(listRecords, { after: "", limit: 1000, filter: {} }),
+    question(exportRecords, { prefix: "P", after: 0, until: 0 }),
   ];
-  for (const query of questions) {
-    const abandoned = queries.run(query, world.time, world.level, left);
-    const waiting = queries.run(query, world.time, world.level);
-    await t.rejects(abandoned, { message: "gone" }, query.kind);
-    t.equal((await waiting).kind, query.kind);
+  for (const [query, fields] of questions) {
+    const abandoned = queries.run(query, fields, world.time, world.level, left);
+    const waiting = queries.run(query, fields, world.time, world.level);
+    await t.rejects(abandoned, { message: "gone" }, query.name);
+    t.same(await waiting, await world.found(query, fields), query.name);
   }
   t.ok(pauses > 4, "the reads yield to the event loop");
 });
@@ -197,9 +206,9 @@ t.test(
     const world = new NumberingWorld();
     world.entry(Array.from({ length: 1200 }, (_, index) => draw(`P${index}X`)));
     const queries = world.queries(async () => undefined);
-    const search = { kind: "number", fullNumber: "P7X000001", prefix: undefined } as const;
-    const abandoned = queries.run(search, world.time, undefined, () => Promise.reject(new Error("gone")));
-    const other = queries.run(search, world.time);
+    const search = { fullNumber: "P7X000001", prefix: undefined } as const;
+    const abandoned = queries.run(findNumber, search, world.time, undefined, () => Promise.reject(new Error("gone")));
+    const other = queries.run(findNumber, search, world.time);
     await t.rejects(abandoned, { message: "gone" });
     t.equal((await other).numbers.length, 1);
   },
@@ -212,7 +221,7 @@ t.test("an export page ends at the size limit, and the next page resumes where i
   const lengths: number[] = [];
   let lines = 0;
   for (let [after, until] = [0, 0]; ; ) {
-    const page = await world.found({ kind: "export", prefix: "P", after, until });
+    const page = await world.found(exportRecords, { prefix: "P", after, until });
     lengths.push(page.lines.join("\n").length);
     lines += page.lines.length;
     if (page.next === undefined) break;
@@ -239,9 +248,9 @@ t.test(
       });
     }
     const scope = { site: "", partition: "", documentType: "" };
-    const preview = async () => (await world.found({ kind: "preview", prefix: "P", scope, count: 9 })).fullNumbers;
+    const preview = async () => (await world.found(previewNumbers, { prefix: "P", scope, count: 9 })).fullNumbers;
     const promised = await preview();
-    t.match(await world.query({ kind: "status", prefix: "P", scope }), { nextCounter: 2, nextFullNumber: "P000002" });
+    t.match(await world.query(readStatus, { prefix: "P", scope }), { nextCounter: 2, nextFullNumber: "P000002" });
     t.same(
       promised.map(() => world.number("P")),
       promised,

@@ -3,8 +3,18 @@ import { NEWEST_RULES } from "../../../src/sequence/levels.js";
 import { auditHeadKey, cacheOf, seriesKey, seriesRange } from "../../../src/sequence/machine/codec/row-keys.js";
 import { seriesOfRow } from "../../../src/sequence/machine/codec/rows.js";
 import { type Pause, Reading } from "../../../src/sequence/machine/reading.js";
-import type { Query } from "../../../src/sequence/query.js";
+import {
+  findNumber,
+  listCheckpoints,
+  listGaps,
+  previewNumbers,
+  readEvents,
+  readStatus,
+  tryImport,
+  validateSeries,
+} from "../../../src/sequence/public/queries.js";
 import { playLives } from "../model/run.js";
+import { type Question, question } from "../questions.js";
 import { batch, configure, confirm, draw, importing, NOWHERE, NumberingWorld, voided } from "../world.js";
 
 const prefix = "INV";
@@ -56,9 +66,9 @@ t.test("a scan lets draws run between its pages, and still visits each series on
   const { world, drawEverywhere } = worldWith(250);
   const answer = await world
     .queries(drawEverywhere)
-    .run({ kind: "validation", prefix, after: undefined, limit: 1000, onlyRepeated: true }, world.time);
+    .run(validateSeries, { prefix, after: undefined, limit: 1000, onlyRepeated: true }, world.time);
   t.match(answer, { series: [] });
-  t.match(await world.query({ kind: "status", prefix, scope: scopeOf(0) }), { currentCounter: 4 }, "three pauses");
+  t.match(await world.query(readStatus, { prefix, scope: scopeOf(0) }), { currentCounter: 4 }, "three pauses");
 
   const small = worldWith(5);
   const reading = readingOf(small.world, () => small.drawEverywhere().then(() => small.world.flush()));
@@ -75,8 +85,8 @@ t.test("a list of gaps beside draws has every gap once", async (t) => {
   const scopeKeys = Array.from({ length: 20 }, (_, site) => `site=${scopeOf(site).site}`);
   world.entry(scopeKeys.map((scopeKey) => voided(prefix, 1, { scopeKey })));
   const before = world.index;
-  const query = { kind: "gaps", prefix, after: undefined, limit: 100, states: ["void"] } as const;
-  t.match(await world.queries(drawEverywhere).run(query, world.time), {
+  const query = { prefix, after: undefined, limit: 100, states: ["void"] } as const;
+  t.match(await world.queries(drawEverywhere).run(listGaps, query, world.time), {
     gaps: scopeKeys.map((scopeKey) => ({ scopeKey, first: 1, last: 1 })),
   });
   t.ok(world.index > before, "draws ran meanwhile");
@@ -84,18 +94,18 @@ t.test("a list of gaps beside draws has every gap once", async (t) => {
 
 t.test("queries of one moment never pause, and miss a draw that follows their call", async (t) => {
   const scope = scopeOf(0);
-  const queries: Query[] = [
-    { kind: "status", prefix, scope },
-    { kind: "preview", prefix, scope, count: 3 },
-    { kind: "number", prefix, fullNumber: "INV-S000-0001" },
-    { kind: "checkpoints", prefix: undefined, after: "A", limit: 10 },
-    { kind: "importDryRun", prefix, commands: [importing(prefix, 2, { scope })] },
+  const queries: Question[] = [
+    question(readStatus, { prefix, scope }),
+    question(previewNumbers, { prefix, scope, count: 3 }),
+    question(findNumber, { prefix, fullNumber: "INV-S000-0001" }),
+    question(listCheckpoints, { prefix: undefined, after: "A", limit: 10 }),
+    question(tryImport, { prefix, commands: [importing(prefix, 2, { scope })] }),
   ];
-  for (const query of queries) {
+  for (const [query, fields] of queries) {
     const { world, drawEverywhere } = worldWith(3);
-    const answer = world.queries(neverPause).run(query, world.time);
+    const answer = world.queries(neverPause).run(query, fields, world.time);
     await drawEverywhere();
-    t.same(await answer, await worldWith(3).world.query(query), query.kind);
+    t.same(await answer, await worldWith(3).world.query(query, fields), query.name);
   }
 });
 
@@ -104,15 +114,15 @@ t.test("a confirm's lookup, a repeated status and the event feed write nothing b
   world.entry([configure(prefix, {}), batch(prefix, 5)]);
   // After a restart, a lookup has to scan the index of slots.
   await world.restart();
-  const status = { kind: "status", prefix, scope: NOWHERE, importSeriesMax: 100 } as const;
-  await world.found(status);
+  const status = { prefix, scope: NOWHERE, importSeriesMax: 100 } as const;
+  await world.found(readStatus, status);
   world.entry([draw(prefix), confirm({ prefix, counter: 3 })]);
   const before = world.state.overlayBytes;
   for (const fullNumber of ["INV000003", "INV000006"]) {
-    t.match(await world.found({ kind: "number", prefix, fullNumber }), { numbers: [{ fullNumber }] });
+    t.match(await world.found(findNumber, { prefix, fullNumber }), { numbers: [{ fullNumber }] });
   }
-  await world.found(status);
-  await world.found({ kind: "events", prefix, after: "", limit: 10, filter: {}, withDraw: true });
+  await world.found(readStatus, status);
+  await world.found(readEvents, { prefix, after: "", limit: 10, filter: {}, withDraw: true });
   t.equal(world.state.overlayBytes, before);
 });
 
@@ -162,7 +172,7 @@ t.test("a list of gaps scans once for each log entry that drew them, and names e
   const world = new NumberingWorld();
   await world.install(drawing);
   const scans = t.capture(world.state, "scan", world.state.scan);
-  const { gaps } = await world.found({ kind: "gaps", prefix, after: undefined, limit: 100, states: ["void"] });
+  const { gaps } = await world.found(listGaps, { prefix, after: undefined, limit: 100, states: ["void"] });
   t.same(
     gaps.map((gap) => gap.draw?.documentRef),
     counters.map((counter) => `order-${counter}`),

@@ -2,6 +2,13 @@ import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
 import type { AuditRecord } from "../../../src/sequence/audit-trail.js";
+import {
+  isAbsent,
+  listDefinitions,
+  listRecords,
+  previewNumbers,
+  readStatus,
+} from "../../../src/sequence/public/queries.js";
 import { arbitraryEntry } from "../arbitrary-entries.js";
 import { batch, DAY_MS, draw, NOWHERE, NumberingWorld, seed } from "../world.js";
 
@@ -64,11 +71,11 @@ t.test("an audit trail read returns correct results when a snapshot is installed
     pauses++;
     if (pauses === 3) await world.install(other);
   });
-  const ask = (after: string) => queries.run({ kind: "audit", prefix: "SG", after, limit: 1000, filter: {} }, 0);
+  const ask = (after: string) => queries.run(listRecords, { prefix: "SG", after, limit: 1000, filter: {} }, 0);
   const records: AuditRecord[] = [];
   for (let after: string | undefined = ""; after !== undefined; ) {
     const response = await ask(after);
-    if (response.kind !== "audit") throw new Error(response.kind);
+    if (isAbsent(response)) throw new Error(response.kind);
     records.push(...response.records);
     after = response.next;
   }
@@ -87,15 +94,15 @@ t.test("status, preview and definition queries reflect an installed snapshot imm
   for (const each of [world, other]) each.drawn(batch("SG", 5));
   other.configured("PO", { padding: 2 });
   other.drawn(batch("SG", 5));
-  const status = { kind: "status", prefix: "SG", scope: NOWHERE } as const;
+  const status = { prefix: "SG", scope: NOWHERE } as const;
   const queries = world.queries(() => Promise.resolve());
-  t.match(await queries.run(status, world.time), { currentCounter: 5 });
+  t.match(await queries.run(readStatus, status, world.time), { currentCounter: 5 });
   await world.install(other);
-  t.match(await queries.run(status, world.time), { currentCounter: 10, totalGenerated: 10 });
-  t.match(await queries.run({ kind: "preview", prefix: "PO", scope: NOWHERE, count: 1 }, world.time), {
+  t.match(await queries.run(readStatus, status, world.time), { currentCounter: 10, totalGenerated: 10 });
+  t.match(await queries.run(previewNumbers, { prefix: "PO", scope: NOWHERE, count: 1 }, world.time), {
     fullNumbers: ["PO01"],
   });
-  t.match(await queries.run({ kind: "definitions", after: "", limit: 9 }, world.time), {
+  t.match(await queries.run(listDefinitions, { after: "", limit: 9 }, world.time), {
     definitions: [{ prefix: "PO" }, { prefix: "SG" }],
   });
 });

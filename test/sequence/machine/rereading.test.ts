@@ -1,7 +1,8 @@
 import t, { type Test } from "tap";
+import { findNumber, listUpcomingLimits, readStatus } from "../../../src/sequence/public/queries.js";
 import { batch, configure, DAY_MS, draw, importing, NOWHERE, NumberingWorld, reserve, seed } from "../world.js";
 
-const STATUS = { kind: "status", prefix: "INV", scope: NOWHERE, importSeriesMax: 100 } as const;
+const STATUS = { prefix: "INV", scope: NOWHERE, importSeriesMax: 100 } as const;
 
 /** Returns a function that counts the scans since its last call. */
 function countScans(t: Test, { state }: NumberingWorld): () => number {
@@ -11,18 +12,18 @@ function countScans(t: Test, { state }: NumberingWorld): () => number {
 
 function limitReader(world: NumberingWorld) {
   const queries = world.queries(() => Promise.resolve());
-  return async () => (await queries.run({ kind: "upcomingLimits" }, world.time)).nearestByName;
+  return async () => (await queries.run(listUpcomingLimits, {}, world.time)).nearestByName;
 }
 
 t.test("only a sequence's first status read scans, however many series it gets", async (t) => {
   const world = new NumberingWorld();
   const scans = countScans(t, world);
   world.configured("INV", { template: "{YYYY}{MM}{DD}-{SEQ}", resetRule: "daily" });
-  await world.found(STATUS);
+  await world.found(readStatus, STATUS);
   t.ok(scans() > 0);
   for (let day = 1; day <= 3; day++, world.time += DAY_MS) {
     world.number("INV");
-    t.equal((await world.found(STATUS)).totalGenerated, day);
+    t.equal((await world.found(readStatus, STATUS)).totalGenerated, day);
   }
   t.equal(scans(), 0);
 });
@@ -39,8 +40,8 @@ t.test("an import that begins while a status is being read shows in the next one
         if (++scans === scansBefore) world.apply(importing("INV", 1, { ends }));
         done(...result);
       });
-    await world.found(STATUS);
-    t.has((await world.found(STATUS)).unfinishedImports, [{ counter: 9 }]);
+    await world.found(readStatus, STATUS);
+    t.has((await world.found(readStatus, STATUS)).unfinishedImports, [{ counter: 9 }]);
   }
 });
 
@@ -48,7 +49,7 @@ t.test("a recent number is found without a scan, also if it shared its log entry
   const world = new NumberingWorld();
   const scans = countScans(t, world);
   for (let entry = 0; entry < 3; entry++) world.entry([draw("INV"), draw("CN"), draw("INV")]);
-  const { numbers } = await world.found({ kind: "number", prefix: "INV", fullNumber: "INV000004" });
+  const { numbers } = await world.found(findNumber, { prefix: "INV", fullNumber: "INV000004" });
   t.has(numbers, [{ draw: { messageId: "2-2" } }]);
   t.equal(scans(), 0);
 });

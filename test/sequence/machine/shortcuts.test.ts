@@ -2,7 +2,15 @@ import t from "tap";
 import { ALL_DAYS } from "../../../src/sequence/definition/closed-periods.js";
 import { rulesAt } from "../../../src/sequence/levels.js";
 import { dryRun } from "../../../src/sequence/machine/dry-run.js";
-import type { Found } from "../../../src/sequence/query.js";
+import {
+  countMonths,
+  type ExportPage,
+  exportRecords,
+  findPeriod,
+  searchCounter,
+  tryDefinitions,
+  validateSeries,
+} from "../../../src/sequence/public/queries.js";
 import { countByMonth, numbersByMonth } from "../../../src/sequence/report/month-counts.js";
 import { selects, sortKey } from "../../../src/sequence/tenants.js";
 import { batch, configure, draw, NOWHERE, NumberingWorld, release, reset, voided } from "../world.js";
@@ -21,7 +29,7 @@ t.test("a scan of many sequences finds each one's series, wherever a page of row
     expected.push(...sites.map((site) => [prefix, `site=${site}`] as const));
   }
   for (const pattern of [undefined, "*", "*:A", "Acme:*", ...Object.keys(siteCounts)]) {
-    const { series } = await world.found({ kind: "validation", prefix: pattern, after: undefined, limit: 1000 });
+    const { series } = await world.found(validateSeries, { prefix: pattern, after: undefined, limit: 1000 });
     t.same(
       series.map(({ prefix, scopeKey }) => [prefix, scopeKey]),
       expected.filter(([prefix]) => pattern === undefined || selects(pattern, prefix)),
@@ -36,7 +44,7 @@ t.test("a search by counter takes the 50 series that drew last, and those of one
   // The names are neither in the order of their draws nor in its reverse.
   const entries = Array.from({ length: 30 }, (_, entry) => [0, 30].map((half) => nameOf(half + ((entry * 7) % 30))));
   for (const prefixes of entries) world.entry(prefixes.map((prefix) => draw(prefix)));
-  const { numbers } = await world.found({ kind: "counterSearch", prefix: undefined, counter: 1 });
+  const { numbers } = await world.found(searchCounter, { prefix: undefined, counter: 1 });
   t.same(
     numbers.map(({ draw }) => draw.prefix),
     entries.toReversed().flat().slice(0, 50),
@@ -63,17 +71,17 @@ t.test("counts by month that skip runs of draws equal those of every exported re
   world.configured(prefix, { step: 10 });
   drawRun("2026-11-02", "BER");
 
-  const { calendars } = await world.found({ kind: "period", prefix, period: "" });
+  const { calendars } = await world.found(findPeriod, { prefix, period: "" });
   const numbers = numbersByMonth(calendars, ALL_DAYS);
   for (let after: number | undefined = 0; after !== undefined; ) {
-    const page: Found<"export"> = await world.found({ kind: "export", prefix, after, until: 0 });
+    const page: ExportPage = await world.found(exportRecords, { prefix, after, until: 0 });
     for (const line of page.lines) numbers.read(JSON.parse(line));
     after = page.next;
   }
   const expected = [...numbers.series.values()].flatMap((series) =>
     Array.from(countByMonth(series, world.time), (count) => ({ series: series.name, count })),
   );
-  const { counts } = await world.found({ kind: "monthCounts", prefix, days: ALL_DAYS, calendars, time: world.time });
+  const counts = await world.found(countMonths, { prefix, days: ALL_DAYS, calendars, time: world.time });
   t.equal(counts.length, 3);
   t.strictSame(counts, expected);
 });
@@ -95,7 +103,7 @@ t.test("a plan that pauses gives each change the outcome that it has in one dry 
   const { level, time } = world;
   let pauses = 0;
   const queries = world.queries(async () => void pauses++);
-  const { outcomes } = await queries.run({ kind: "dryRun", commands }, time, level);
+  const outcomes = await queries.run(tryDefinitions, commands, time, level);
   const results = (all: typeof outcomes) => all.map(({ prefix, before, result }) => ({ prefix, before, result }));
   t.strictSame(results(outcomes), results(dryRun(world.state, commands, { time, rules: rulesAt(level) })));
   t.same(outcomes.find(({ prefix }) => prefix === "acme:SALE")?.nextNumbers[0], "SALE/001");
@@ -108,6 +116,6 @@ t.test("a plan doesn't pause between two changes of one sequence", async (t) => 
   const others = Array.from({ length: 60 }, (_, index) => configure(`S${index}X`, {}));
   const commands = [configure("OLD", { description: "first" }), ...others, configure("OLD", { description: "last" })];
   const queries = world.queries(() => Promise.reject(new Error("the query paused")));
-  const { outcomes } = await queries.run({ kind: "dryRun", commands }, world.time);
+  const outcomes = await queries.run(tryDefinitions, commands, world.time);
   t.equal(outcomes.at(-1)?.before?.description, "first");
 });

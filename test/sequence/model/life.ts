@@ -2,7 +2,7 @@ import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js"
 import type { Command, CommandResult, Configure } from "../../../src/sequence/command.js";
 import { beyond, readReaches } from "../../../src/sequence/machine/restore/reaches.js";
 import { skipAhead } from "../../../src/sequence/machine/restore/safety-distance.js";
-import type { QueryKind } from "../../../src/sequence/query.js";
+import { tryDefinitions } from "../../../src/sequence/public/queries.js";
 import { readReachesAfter } from "../../../src/server/recovery/rebuild/issued.js";
 import type { OfflineNode } from "../../../src/server/recovery/rebuild/offline-node.js";
 import type { Api } from "../../../src/tools/api-calls/calls.js";
@@ -20,7 +20,7 @@ import { Books, Discrepancy, insist, MANUAL_LEVEL, type Sequence } from "./refer
 import { judge, restoreBooks } from "./reference/commands.js";
 import { judgeReconciliation } from "./reference/lists.js";
 import { judgePreview, judgeStatus } from "./reference/predictions.js";
-import { QUERY_JUDGES } from "./reference/queries.js";
+import { QUERY_JUDGES, type QueryName } from "./reference/queries.js";
 import type { Folio } from "./reference/reader.js";
 import { RESETS_LEVEL, withResetKey } from "./reset-lives.js";
 import { type Request, type RestDriver, toRequest } from "./rest.js";
@@ -34,7 +34,7 @@ const YEAR = 2020;
 /** From this level on, lives have tenants, queries and restores. */
 const TENANTS_LEVEL = 9;
 
-const QUERY_KINDS = Object.keys(QUERY_JUDGES) as QueryKind[];
+const QUERY_NAMES = Object.keys(QUERY_JUDGES) as QueryName[];
 
 /**
  * Runs one life (a random history from generator.ts) on the real state machine, and checks it against the reference.
@@ -47,7 +47,7 @@ export class LifeRun {
    */
   isAbandoned = false;
   /** The kinds of queries whose checks really sent that query. model.slow.test.ts uses this to measure coverage. */
-  readonly judgedQueries = new Set<QueryKind>();
+  readonly judgedQueries = new Set<QueryName>();
   readonly #rest: RestDriver;
   readonly #sent: Command[] = [];
   readonly #transcript: (() => string)[] = [];
@@ -84,7 +84,7 @@ export class LifeRun {
         await afterStep?.();
       }
       await this.#take({ does: "raiseLevel" });
-      for (const kind of QUERY_KINDS) await this.#read(kind);
+      for (const name of QUERY_NAMES) await this.#read(name);
       await judgeReconciliation(this.books, this.#folio());
       await inspect?.();
       return undefined;
@@ -106,7 +106,7 @@ export class LifeRun {
     this.#applyEntry();
     await this.#predict();
     if (step.does === "disaster") return this.#survive(step);
-    if (step.does === "read") return isRecent ? this.#read(QUERY_KINDS[step.which % QUERY_KINDS.length]) : undefined;
+    if (step.does === "read") return isRecent ? this.#read(QUERY_NAMES[step.which % QUERY_NAMES.length]) : undefined;
     if ((step.does === "raiseLevel" && isNewest) || (step.does === "restore" && !(isRecent && this.#backup))) return;
     this.#transcript.push(() => Object.values(step).join(" ").trim());
     if ("ms" in step) world.time += step.ms;
@@ -160,29 +160,29 @@ export class LifeRun {
   async #resetCounters(command: Command | undefined): Promise<Configure["resetCounters"]> {
     const { level } = this.world;
     if (command?.kind !== "configure" || this.#entry.length > 0 || level < RESETS_LEVEL) return undefined;
-    return (await this.world.query({ kind: "dryRun", commands: [command] })).outcomes[0]?.resetCounters;
+    return (await this.world.query(tryDefinitions, [command]))[0]?.resetCounters;
   }
 
-  async #read(kind: QueryKind | undefined): Promise<void> {
+  async #read(name: QueryName | undefined): Promise<void> {
     const { world, books } = this;
-    if (kind === undefined) return;
+    if (name === undefined) return;
     Object.assign(books, { time: world.time, steadyTime: world.steadyTime });
-    this.#transcript.push(() => `read ${kind}`);
-    await QUERY_JUDGES[kind](books, this.#folio(kind));
+    this.#transcript.push(() => `read ${name}`);
+    await QUERY_JUDGES[name](books, this.#folio(name));
     this.#transcript.pop();
   }
 
-  /** @param judged the kind of query whose judge is reading */
-  #folio(judged?: QueryKind): Folio {
+  /** @param judged the query whose judge is reading */
+  #folio(judged?: QueryName): Folio {
     const { world } = this;
     return {
-      query: (query) => {
-        if (query.kind === judged) this.judgedQueries.add(judged);
-        return world.query(query);
+      query: (query, fields) => {
+        if (query.name === judged) this.judgedQueries.add(judged);
+        return world.query(query, fields);
       },
       summary: (prefix) => {
         // The summary is the only caller of this query.
-        if (judged === "monthCounts") this.judgedQueries.add(judged);
+        if (judged === "countMonths") this.judgedQueries.add(judged);
         return this.#rest.summary(world, prefix);
       },
       period: (...request) => this.#rest.period(world, ...request),
@@ -247,7 +247,7 @@ export class LifeRun {
     });
     const check = async () => {
       await this.#predict();
-      await this.#read("pendingSkips");
+      await this.#read("listPendingSkips");
     };
     await procedure.follow(disaster, check, async (command) =>
       command.kind === "configure" ? { ...command, resetCounters: await this.#resetCounters(command) } : command,

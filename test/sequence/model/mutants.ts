@@ -467,7 +467,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "stale-date",
     "a retry is told the date from before a correction",
-    "machine/queries/numbers/other-date",
+    "machine/queries/numbers/retries",
     "correctedDay(state, series, first, mark)",
     "undefined",
   ),

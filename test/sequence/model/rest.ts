@@ -5,7 +5,7 @@ import { pino } from "pino";
 import { Registry } from "prom-client";
 import type { Command, CommandResult, ScopeValues, Void } from "../../../src/sequence/command.js";
 import { publicRange } from "../../../src/sequence/definition/ranges.js";
-import type { Found } from "../../../src/sequence/query.js";
+import { findPeriodEntries, isAbsent, type PeriodEntries } from "../../../src/sequence/public/queries.js";
 import type { Backend } from "../../../src/server/api/backend.js";
 import type { RestApp } from "../../../src/server/api/rest/types.js";
 import { buildRestApp } from "../../../src/server/node/rest-app.js";
@@ -182,7 +182,7 @@ export type Proposal = Pick<Call, "command" | "result" | "numbers" | "dated" | "
 
 /** One app serves all lives, because building it takes longer than playing one. */
 export class RestDriver {
-  #periodEntries: Found<"periodEntries"> | undefined;
+  #periodEntries: PeriodEntries | undefined;
   #world: NumberingWorld | undefined;
   #proposals: Proposal[] = [];
   #app: Promise<RestApp> | undefined;
@@ -222,7 +222,7 @@ export class RestDriver {
   }
 
   /** A period's summary and export. @param entries replaces the node's own search for the period's entries */
-  async period(world: NumberingWorld, prefix: string, period: string, entries?: Found<"periodEntries">) {
+  async period(world: NumberingWorld, prefix: string, period: string, entries?: PeriodEntries) {
     this.#periodEntries = entries;
     const lines: string[] = [];
     for (const path of [`summary/${prefix}?period=`, `export/${prefix}?document_period=`]) {
@@ -279,9 +279,10 @@ export class RestDriver {
         this.#proposals.push({ command, result, numbers: numbersIn(result), id: `${world().index}-0` });
         return result;
       },
-      query: async (query) => {
-        const answer = await world().query(query);
-        if (answer.kind === "periodEntries") Object.assign(answer, this.#periodEntries);
+      query: async (query, fields) => {
+        const answer = await world().query(query, fields);
+        if (Object.is(query, findPeriodEntries) && !isAbsent(answer))
+          Object.assign(Object(answer), this.#periodEntries);
         return { answer, servedBy: 1, leaderId: 1, appliedIndex: world().index, lag: 0, clusterHealthy: true };
       },
       cluster: () => ({ ...cluster, level: world().level }),

@@ -1,5 +1,6 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { findNumber, listGaps, readStatus, validateSeries } from "../../../src/sequence/public/queries.js";
 import { FILLS_MAX } from "../../../src/sequence/slots/fills.js";
 import { batch, configure, importing, NOBODY, NOWHERE, NumberingWorld, release, reset, voided } from "../world.js";
 
@@ -11,7 +12,7 @@ const CONFLICT = { code: "CONFLICT" } as const;
 
 async function gapsOf(world: NumberingWorld): Promise<readonly string[]> {
   const states = ["skipped", "void"] as const;
-  const { gaps } = await world.found({ kind: "gaps", prefix: "A", after: undefined, limit: 100, states });
+  const { gaps } = await world.found(listGaps, { prefix: "A", after: undefined, limit: 100, states });
   return gaps.map(({ first, last, state }) => `${first}-${last} ${state}`);
 }
 
@@ -143,7 +144,7 @@ t.test(
     world.configured("A", PLAIN);
     world.apply(importing("A", 5, { expectedVersion: 2 }));
     t.match(world.apply(importing("A", 1, { count: 4, expectedVersion: 2 })), { count: 4 });
-    t.match(await world.query({ kind: "validation", prefix: "A", after: undefined, limit: 1 }), {
+    t.match(await world.found(validateSeries, { prefix: "A", after: undefined, limit: 1 }), {
       series: [{ states: { issued: 5, skipped: 0 }, repeated: [{ fullNumber: "A-1" }] }],
     });
   },
@@ -226,7 +227,7 @@ t.test(
       world.reset("A", 0, { force: true });
       const found: string[] = [];
       for (const fullNumber of ["A-20", "A-25", "A-30"]) {
-        const response = await world.query({ kind: "number", fullNumber, prefix: "A" });
+        const response = await world.query(findNumber, { fullNumber, prefix: "A" });
         found.push(response.numbers.map(({ state }) => state).join());
       }
       return found;
@@ -246,8 +247,8 @@ t.test(
     t.equal(world.number("A", { documentRef: "a" }), "A-25");
     t.match(world.apply(voided("A", 25)), { kind: "voided" });
     t.equal(world.number("A", { documentRef: "a" }), "A-110");
-    const validation = await world.query({ kind: "validation", prefix: "A", after: undefined, limit: 1 });
-    t.same(validation.kind === "validation" && validation.series[0]?.problems, []);
+    const validation = await world.found(validateSeries, { prefix: "A", after: undefined, limit: 1 });
+    t.same(validation.series[0]?.problems, []);
   },
 );
 
@@ -302,7 +303,7 @@ t.test("an import below the series' first number reports the gaps that it leaves
   world.number("A");
   for (const first of [4705, 4706, 4709, 4710]) world.apply(importing("A", first));
   t.same(await gapsOf(world), ["4707-4708 skipped"]);
-  t.match(await world.query({ kind: "gaps", prefix: "A", after: undefined, limit: 9, states: ["skipped"] }), {
+  t.match(await world.query(listGaps, { prefix: "A", after: undefined, limit: 9, states: ["skipped"] }), {
     gaps: [{ changes: [{ reason: "from the old system" }] }],
   });
   world.apply(importing("A", 4700, { count: 2 }));
@@ -329,7 +330,7 @@ t.test(
     t.same([world.number("A"), world.number("A")], ["A-15", "A-40"]);
     world.apply(voided("A", 20));
     await world.restart();
-    t.match(await world.query({ kind: "status", prefix: "A", scope: NOWHERE }), { released: 2 });
+    t.match(await world.query(readStatus, { prefix: "A", scope: NOWHERE }), { released: 2 });
   },
 );
 
@@ -388,7 +389,7 @@ t.test(
     world.configured("A", { ...PLAIN, start: 10 });
     for (const value of [10, 8]) world.reset("A", value);
     const { messageId } = world.drawn(batch("A", 2));
-    const lookUp = () => world.query({ kind: "number", prefix: "A", fullNumber: "A-10" });
+    const lookUp = () => world.query(findNumber, { prefix: "A", fullNumber: "A-10" });
     t.match(await lookUp(), { numbers: [{ draw: { messageId } }] });
     world.reset("A", 5, { force: true });
     t.match(await lookUp(), { numbers: [{ draw: { messageId } }] }, "the number is still found after a forced reset");
@@ -433,7 +434,7 @@ t.test("a lookup finds an imported number in an epoch with no draws or skipped n
   world.configured("A", PLAIN);
   world.reset("A", 0);
   t.match(world.apply(importing("A", 0, { count: 1, expectedVersion: 2 })), { kind: "takenOver", epoch: 1 });
-  const lookUp = () => world.query({ kind: "number", prefix: "A", fullNumber: "A-0" });
+  const lookUp = () => world.query(findNumber, { prefix: "A", fullNumber: "A-0" });
   t.match(await lookUp(), { numbers: [{ counter: 0, isCurrent: true }] });
   world.apply({ kind: "delete", provenance: NOBODY, prefix: "A", force: true, reason: "a trial" });
   t.match(

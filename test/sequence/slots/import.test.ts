@@ -1,4 +1,5 @@
 import t from "tap";
+import { findNumber, listGaps } from "../../../src/sequence/public/queries.js";
 import { draw, importing, NumberingWorld, release } from "../world.js";
 
 // An import's result has the kind "takenOver", and `repeated` means that all its numbers were already there. `behind`
@@ -22,11 +23,11 @@ t.test(
     t.equal(world.number("INV", { ...LAST_YEAR, documentRef: "order-8" }), "INV2025-0008");
     t.equal(world.number("INV"), "INV2026-0001");
 
-    const found = await world.query({ kind: "number", fullNumber: "INV2025-0002", prefix: "INV" });
+    const found = await world.query(findNumber, { fullNumber: "INV2025-0002", prefix: "INV" });
     t.match(found, {
       numbers: [{ state: "issued", draw: { kind: "takenOver", reason: "from the old system", count: 3 } }],
     });
-    const gaps = await world.query({ kind: "gaps", prefix: "INV", after: undefined, limit: 10, states: ["skipped"] });
+    const gaps = await world.query(listGaps, { prefix: "INV", after: undefined, limit: 10, states: ["skipped"] });
     t.match(gaps, {
       gaps: [{ period: "2025", first: 5, last: 6, changes: [{ kind: "takenOver", documentRef: "order-7" }] }],
     });

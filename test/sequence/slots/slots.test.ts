@@ -1,4 +1,5 @@
 import t from "tap";
+import { findDocument } from "../../../src/sequence/public/queries.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { poolCounts } from "../../../src/sequence/slots/pool.js";
 import {
@@ -74,7 +75,7 @@ t.test("retrying a partly voided batch says how to look it up, and never advises
   const { detail } = world.refused(request);
   t.match(detail, /look the batch up by its document/);
   t.notMatch(detail, /release/);
-  const found = await world.query({ kind: "document", prefix: "INV", documentRef: "SO-1" });
+  const found = await world.query(findDocument, { prefix: "INV", documentRef: "SO-1" });
   t.match(found, { drawn: { ranges: [{ first: 1, last: 3 }] } });
 });
 

@@ -18,8 +18,9 @@ t.test("importing the endpoint definitions loads neither gRPC nor the server", a
   });
   const modules = Object.values(metafile.inputs).flatMap(({ imports }) => imports.map(({ path }) => path));
   t.ok(modules.includes("typebox"), "the import list includes the schema library");
+  // The queries decode the log's and the state's own messages. All other generated code belongs to a gRPC service.
   t.same(
-    modules.filter((path) => /^@?(?:grpc|fastify)|\/generated\/|\/server\.js$/.test(path)),
+    modules.filter((path) => /^@?(?:grpc|fastify)|\/generated\/(?!folio\/(?:log|sequence)\/)|\/server\.js$/.test(path)),
     [],
   );
 });

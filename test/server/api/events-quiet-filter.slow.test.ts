@@ -1,5 +1,6 @@
 import t, { type Test } from "tap";
 import { WatchRequest } from "../../../src/generated/sequentialid/sequential_id.js";
+import { readEvents } from "../../../src/sequence/public/queries.js";
 import type { Backend } from "../../../src/server/api/backend.js";
 import { EventFeed } from "../../../src/server/api/events/feed.js";
 import { fetch, once, until } from "../../cluster/harness/wait.js";
@@ -23,9 +24,9 @@ async function longScan(t: Test) {
   const starts: unknown[] = [];
   const backend: Backend = {
     ...inner,
-    query: async (query, ...rest) => {
-      if (query.kind === "events" && starts.push(Object(query).after) > 1) await resumed;
-      return inner.query(query, ...rest);
+    query: async (query, fields, ...rest) => {
+      if (Object.is(query, readEvents) && starts.push(Object(fields).after) > 1) await resumed;
+      return inner.query(query, fields, ...rest);
     },
   };
   return { backend, resume, starts };
@@ -107,7 +108,7 @@ t.test("a page of events ends early among large entries, and always advances", a
   const world = new NumberingWorld();
   t.teardown(() => world.state.close());
   for (const length of [8200, 1]) world.entry(Array.from({ length }, () => draw("A")));
-  const page = (after: string) => world.found({ kind: "events", after, limit: 100, filter: { site: "Lyon" } });
+  const page = (after: string) => world.found(readEvents, { after, limit: 100, filter: { site: "Lyon" } });
   t.match(await page(""), { records: [], next: /^1-8199~/, isMore: true });
   t.match(await page("1-8199"), { records: [], next: /^2-0~/, isMore: false });
 });

@@ -2,10 +2,11 @@ import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { isJournalKey } from "../../../src/raft/state-machine/journal.js";
 import type { Days } from "../../../src/sequence/definition/closed-periods.js";
-import type { Found } from "../../../src/sequence/query.js";
+import { buildPeriodReport, type FoundPeriod, findPeriod } from "../../../src/sequence/public/queries.js";
 import { LISTED_MAX } from "../../../src/sequence/report/period-records.js";
 import type { Backend } from "../../../src/server/api/backend.js";
 import type { PeriodReport } from "../../../src/server/api/periods/report-schema.js";
+import type { Found } from "../../sequence/questions.js";
 import {
   batch,
   closePeriod,
@@ -27,9 +28,9 @@ t.test("a period report is complete and consistent", async (t) => {
   const domain = await domainBackend(t, world);
   // A hook that runs just before the report's records are read, so that a test can draw at that moment.
   let beforeExport = (): unknown => undefined;
-  const query: Backend["query"] = (request, consistency) => {
-    if (request.kind === "periodReport") beforeExport();
-    return domain.query(request, consistency);
+  const query: Backend["query"] = (asked, fields, consistency) => {
+    if (Object.is(asked, buildPeriodReport)) beforeExport();
+    return domain.query(asked, fields, consistency);
   };
   const { app } = await startTestServer(t, { backend: { ...domain, query } });
   const ask = (prefix: string, period: string) =>
@@ -156,12 +157,11 @@ t.test(
     };
     // `isCheap` says that the report read fewer than 20 of the journal's several hundred blocks.
     const report = async (period: string) => {
-      const { days, calendars } = (await world.query({ kind: "period", prefix: "I", period })) as Found<"period"> & {
+      const { days, calendars } = (await world.query(findPeriod, { prefix: "I", period })) as FoundPeriod & {
         days: Days;
       };
       blocks = 0;
       const query = {
-        kind: "periodReport",
         prefix: "I",
         days,
         calendars,
@@ -172,7 +172,8 @@ t.test(
         total,
         void: voids,
         after_close: afterClose,
-      } = ((await queries.run(query, world.time)) as Found<"periodReport">).lists;
+      } = ((await queries.run(buildPeriodReport, query, world.time)) as Found<ReturnType<typeof buildPeriodReport>>)
+        .lists;
       return { total, voids, listed: afterClose.length, isCheap: blocks < 20 };
     };
     const queries = world.queries(() => Promise.resolve());

@@ -46,7 +46,7 @@ async function failingNode(t: Test) {
   const reading = { servedBy: 1, leaderId: 1, appliedIndex: 0, lag: 0, clusterHealthy: true };
   const backend: Backend = {
     propose: (command) => proposeParts({ replica, admitDraw }, [sequencePart(command)], 1000) as Promise<CommandResult>,
-    query: async (query) => ({ ...reading, answer: await numbers.run(query, replica.time) }),
+    query: async (query, fields) => ({ ...reading, answer: await numbers.run(query, fields, replica.time) }),
     cluster: () => ({ ...new ScriptedBackend().cluster(), level: replica.level }),
   };
   const recover = () => {

@@ -1,4 +1,5 @@
 import t, { type Test } from "tap";
+import { listGaps } from "../../../src/sequence/public/queries.js";
 import { DAY_MS, draw, NOWHERE, NumberingWorld, seed } from "../../sequence/world.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../api/harness/rest.js";
@@ -322,7 +323,7 @@ t.test("the gaps include one that lies behind more counters than a page of the q
   await post("/next", { ...request, count: 3 });
   t.match((await post("/release", { ...request, sequenceNumber: 2, reason: "suppressed" })).body, { success: true });
   await world.flush();
-  const firstPage = await world.query({ kind: "gaps", prefix, after: undefined, limit: 1000, states: ["released"] });
+  const firstPage = await world.query(listGaps, { prefix, after: undefined, limit: 1000, states: ["released"] });
   t.match(firstPage, { gaps: [] });
   t.same((await get(`/gaps?prefix=${prefix}`)).body["gaps"], [2]);
 });

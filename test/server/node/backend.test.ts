@@ -7,13 +7,21 @@ import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-sto
 import type { Command } from "../../../src/sequence/command.js";
 import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
-import type { Query } from "../../../src/sequence/query.js";
+import {
+  exportRecords,
+  findNumber,
+  listRecords,
+  readDefinition,
+  readEvents,
+  tryDefinitions,
+} from "../../../src/sequence/public/queries.js";
 import type { MemberView } from "../../../src/server/api/backend.js";
 import { NodeBackend } from "../../../src/server/node/backend.js";
 import { DrawPause } from "../../../src/server/node/draw-pause.js";
 import { caughtUpAndLive, proposeAtLevel, requireLevel } from "../../../src/server/node/replica-calls.js";
 import { fullDiskCheck } from "../../../src/server/node/telemetry/metrics/disk.js";
 import { readyCluster, VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import { type Question, question } from "../../sequence/questions.js";
 import { configure, confirm, draw, NumberingWorld } from "../../sequence/world.js";
 
 /** Builds the API's backend over a node of the virtual cluster. */
@@ -100,7 +108,7 @@ t.test("an unreachable node's role is reported as unknown, regardless of its las
 t.test("number lookups have no concurrency limit, but searches across all sequences do", async (t) => {
   const cluster = await readyCluster(1);
   const backend = backendOf(cluster.leader);
-  const ask = (prefix: string | undefined) => backend.query({ kind: "number", fullNumber: "INV1", prefix }, "local");
+  const ask = (prefix: string | undefined) => backend.query(findNumber, { fullNumber: "INV1", prefix }, "local");
   const answersTo = (prefix: string | undefined) => Promise.allSettled(Array.from({ length: 200 }, () => ask(prefix)));
   const [lookups, searched] = [await answersTo("INV"), await answersTo(undefined)];
   t.ok(lookups.every(({ status }) => status === "fulfilled"));
@@ -118,10 +126,10 @@ async function backendWithHistory(pause = systemPause): Promise<NodeBackend> {
 const SEARCH = { after: "", limit: 10, filter: { correlationId: "none" } };
 const PAGE = { after: "", limit: 1, filter: {} };
 /** Reads that are slow for BIG, where a search scans the whole history without a match, and quick for SMALL. */
-const LONG_READS: Readonly<Record<string, (prefix: string) => Query>> = {
-  audit: (prefix) => ({ kind: "audit", prefix, ...(prefix === "BIG" ? SEARCH : PAGE) }),
-  events: (prefix) => ({ kind: "events", prefix, ...(prefix === "BIG" ? SEARCH : PAGE) }),
-  export: (prefix) => ({ kind: "export", prefix, after: 0, until: 0 }),
+const LONG_READS: Readonly<Record<string, (prefix: string) => Question>> = {
+  audit: (prefix) => question(listRecords, { prefix, ...(prefix === "BIG" ? SEARCH : PAGE) }),
+  events: (prefix) => question(readEvents, { prefix, ...(prefix === "BIG" ? SEARCH : PAGE) }),
+  export: (prefix) => question(exportRecords, { prefix, after: 0, until: 0 }),
 };
 
 t.test("a short read overtakes another caller's long reads, which finish in order", async (t) => {
@@ -129,7 +137,7 @@ t.test("a short read overtakes another caller's long reads, which finish in orde
   for (const [kind, queryOf] of Object.entries(LONG_READS)) {
     const finished: string[] = [];
     const read = async (name: string, callerKey: string) => {
-      await backend.query(queryOf(callerKey), "local", { callerKey });
+      await backend.query(...queryOf(callerKey), "local", { callerKey });
       finished.push(name);
     };
     await Promise.all([read("1", "BIG"), read("2", "BIG"), read("3", "BIG"), read("page", "SMALL")]);
@@ -144,16 +152,18 @@ t.test("concurrent searches take turns: only one does a slice of work per event 
     await systemPause();
     waiting--;
   });
-  const search = { kind: "audit", prefix: "BIG", ...SEARCH } as const;
-  await Promise.all(["a", "b", "c", "d"].map((callerKey) => backend.query(search, "local", { callerKey })));
+  const search = { prefix: "BIG", ...SEARCH } as const;
+  await Promise.all(
+    ["a", "b", "c", "d"].map((callerKey) => backend.query(listRecords, search, "local", { callerKey })),
+  );
   t.equal(waitingMax, 1);
 });
 
 t.test("a read whose caller has disconnected fails no other read", async (t) => {
   const backend = await backendWithHistory();
-  const search = { kind: "number", fullNumber: "BIG000001", prefix: undefined } as const;
-  const abandoned = backend.query(search, "local", { callerKey: "a", isAborted: () => true });
-  const others = ["a", "b"].map((callerKey) => backend.query(search, "local", { callerKey }));
+  const search = { fullNumber: "BIG000001", prefix: undefined } as const;
+  const abandoned = backend.query(findNumber, search, "local", { callerKey: "a", isAborted: () => true });
+  const others = ["a", "b"].map((callerKey) => backend.query(findNumber, search, "local", { callerKey }));
   await t.rejects(abandoned, { message: "The client disconnected." });
   for (const { answer } of await Promise.all(others)) t.equal(answer.numbers.length, 1);
 });
@@ -231,9 +241,9 @@ t.test("a command's grace period ends at REQUEST_DEADLINE_MS at the latest", asy
   t.equal(await backend.propose(draw("SG"), { deadlineMs: 60_000, graceMs: 275 }), 0);
 });
 
-const READS: readonly Query[] = [
-  { kind: "definition", prefix: "INV" },
-  { kind: "dryRun", commands: [configure("INV", {})] },
+const READS: readonly Question[] = [
+  question(readDefinition, { prefix: "INV" }),
+  question(tryDefinitions, [configure("INV", {})]),
 ];
 
 t.test("below the oldest live level, a node proposes nothing and runs no query, but reports its status", async (t) => {
@@ -252,7 +262,7 @@ t.test("below the oldest live level, a node proposes nothing and runs no query, 
     backend.propose(configure("INV", {})),
     backend.proposeInternal(configure("INV", {})),
     backend.caughtUp(),
-    ...READS.flatMap((query) => [backend.query(query, "local"), backend.query(query, "linearizable")]),
+    ...READS.flatMap((asked) => [backend.query(...asked, "local"), backend.query(...asked, "linearizable")]),
   ];
   for (const outcome of await settled(cluster, calls)) {
     t.match(outcome, { reason: { code: "NOT_EXECUTED", message: `feature level ${OLDEST_LIVE_LEVEL - 1}` } });
@@ -270,7 +280,7 @@ t.test("a command or a read that reaches a new cluster before its first raise wa
     t.ok(waiting.length > 0);
     const calls = waiting.flatMap((backend) => [
       backend.admit(configure("INV", {}), 10_000, async () => backend.cluster().level),
-      backend.query({ kind: "definition", prefix: "INV" }, "linearizable").then(() => backend.cluster().level),
+      backend.query(readDefinition, { prefix: "INV" }, "linearizable").then(() => backend.cluster().level),
     ]);
     t.same(
       await settled(cluster, calls),

@@ -5,6 +5,7 @@ import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { Draw } from "../../../src/sequence/command.js";
+import { readDefinition } from "../../../src/sequence/public/queries.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import type { NodeConfig } from "../../../src/server/config/config.js";
 import { type RunningNode, startNode } from "../../../src/server/node/node.js";
@@ -51,7 +52,7 @@ async function drawEagerly({ backend }: RunningNode): Promise<CommandResult> {
 }
 
 const YEARLY = `sequences:\n  INV:\n    format_template: "{PREFIX}{YYYY}-{SEQ:4}"\n    reset_rule: yearly\n`;
-const RESETS = { kind: "definition", definition: { resetRule: "yearly", version: 1, explicit: true } };
+const RESETS = { definition: { resetRule: "yearly", version: 1, explicit: true } };
 
 t.test("a new cluster creates the sequences in SEQUENCES_FILE before the first draw", async (t) => {
   // `any_date` needs a higher feature level than a new cluster starts with.
@@ -59,8 +60,8 @@ t.test("a new cluster creates the sequences in SEQUENCES_FILE before the first d
   // The retention is above the maximum that apply accepts. The sequences must be created despite both settings.
   const node = await start(await configOf(t, file, { IDEMPOTENCY_RETENTION_HOURS: "87840" }));
   t.match(await drawEagerly(node), { kind: "drawn", period: /^\d{4}$/, ranges: [{ first: 1, last: 1 }] });
-  const { answer } = await node.backend.query({ kind: "definition", prefix: "INV" }, "linearizable");
-  t.match(answer, { ...RESETS, definition: { ...RESETS.definition, anyDate: true } });
+  const { answer } = await node.backend.query(readDefinition, { prefix: "INV" }, "linearizable");
+  t.match(answer, { definition: { ...RESETS.definition, anyDate: true } });
   await node.stop(1000);
 });
 
@@ -72,7 +73,7 @@ t.test("the sequences file doesn't change an existing cluster or block startup",
   await writeFile(config.sequencesFile, "half a fi");
   const second = await start(config);
   t.match(await drawEagerly(second), { kind: "drawn", ranges: [{ first: 2, last: 2 }] });
-  const { answer } = await second.backend.query({ kind: "definition", prefix: "INV" }, "linearizable");
+  const { answer } = await second.backend.query(readDefinition, { prefix: "INV" }, "linearizable");
   t.match(answer, RESETS);
   await second.stop(1000);
 });
@@ -93,7 +94,7 @@ t.test("an initial member that starts after the cluster was created doesn't appl
   t.equal(added.status, 200, await added.text());
   t.match(await drawEagerly(late), { kind: "drawn", ranges: [{ first: 2, last: 2 }] });
   // Anything that the node proposed at startup is in the log before this draw, so QUO would exist by now.
-  const { answer } = await late.backend.query({ kind: "definition", prefix: "QUO" }, "linearizable");
+  const { answer } = await late.backend.query(readDefinition, { prefix: "QUO" }, "linearizable");
   t.match(answer, { kind: "absent" });
   await late.stop(1000);
   await oldest.stop(1000);
@@ -105,7 +106,7 @@ t.test("a new cluster takes its time zone from the configuration, and keeps it a
   await drawEagerly(node);
   t.match(await node.backend.propose({ ...DRAW, prefix: "NEW" }), { kind: "drawn", created: true });
   for (const prefix of ["INV", "NEW"]) {
-    const { answer } = await node.backend.query({ kind: "definition", prefix }, "linearizable");
+    const { answer } = await node.backend.query(readDefinition, { prefix }, "linearizable");
     t.match(answer, { definition: { timeZone: "Asia/Singapore", hasChosenZone: true } }, prefix);
   }
   t.equal(node.backend.cluster().timeZone, "Asia/Singapore");

@@ -1,10 +1,11 @@
 import t, { type Test } from "tap";
+import { exportRecords } from "../../../src/sequence/public/queries.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { draw, soloNode } from "../../tools/cli/harness/single-node.js";
 
 const HOUR_MS = 3_600_000;
-const EXPORT = { kind: "export", prefix: "INV", after: 0, until: 0 } as const;
+const EXPORT = { prefix: "INV", after: 0, until: 0 } as const;
 const STOPPED = { name: "OperatingFailure", code: "OUTCOME_UNKNOWN", message: "The node is shutting down." };
 
 async function nodeWithHistory(t: Test) {
@@ -16,7 +17,7 @@ async function nodeWithHistory(t: Test) {
 t.test("a read that outlives its caller and the stores fails without a fatal error", async (t) => {
   const { node } = await nodeWithHistory(t);
   const readForEver = async () => {
-    for (;;) await node.backend.query(EXPORT, "local");
+    for (;;) await node.backend.query(exportRecords, EXPORT, "local");
   };
   await Promise.all([t.rejects(readForEver(), STOPPED), node.stop(HOUR_MS)]);
 });
@@ -27,10 +28,11 @@ async function stopDuringRead(t: Test, graceMs: number, goesOn: (readsWhileStopp
   const { backend } = node;
   const query = backend.query.bind(backend);
   let isReading = false;
-  backend.query = async (asked, _consistency, options) => {
+  backend.query = async (asked, fields, _consistency, options) => {
     isReading = true;
-    for (let reads = 0; goesOn(reads); reads += backend.cluster().ready ? 0 : 1) await query(EXPORT, "local");
-    return query(asked, "local", options);
+    for (let reads = 0; goesOn(reads); reads += backend.cluster().ready ? 0 : 1)
+      await query(exportRecords, EXPORT, "local");
+    return query(asked, fields, "local", options);
   };
   const response = fetch(`http://127.0.0.1:${restPort}/api/v1/status/INV`);
   await until(() => isReading);

@@ -1,6 +1,7 @@
 import { cp, mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
+import { readDefinition } from "../../../src/sequence/public/queries.js";
 import { until } from "../../cluster/harness/wait.js";
 import { folio } from "../../tools/cli/harness/command-line.js";
 import { archiveWorld, drawAndStop } from "../recovery/archive/archived-node.js";
@@ -12,7 +13,7 @@ import { archiveWorld, drawAndStop } from "../recovery/archive/archived-node.js"
 
 /** A short deadline speeds up teardown: a node without a cluster can't stop until its own requests have timed out. */
 const IMPATIENT = { REQUEST_DEADLINE_MS: "500" };
-const STATUS = { kind: "definition", prefix: "INV" } as const;
+const STATUS = { prefix: "INV" } as const;
 
 t.test(
   "an empty node that finds an existing archive doesn't create a cluster until an operator runs `folio start-afresh`",
@@ -57,8 +58,8 @@ t.test(
     const node = await world.start("snapshot");
     await node.waitsWith(/differs from the one in the archive .*rolled back.*`folio restore /);
     await t.rejects(node.draw("INV"), { code: "NOT_EXECUTED" });
-    await t.rejects(node.backend.query(STATUS, "linearizable"), { code: "NOT_EXECUTED" });
-    await t.resolves(node.backend.query(STATUS, "local"));
+    await t.rejects(node.backend.query(readDefinition, STATUS, "linearizable"), { code: "NOT_EXECUTED" });
+    await t.resolves(node.backend.query(readDefinition, STATUS, "local"));
     await node.stop();
     t.same(await world.objects(), before);
   },

@@ -8,11 +8,11 @@ import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapsh
 import { SnapshotDamaged } from "../../../src/raft/storage/snapshot/header.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
-import type { AuditRecord } from "../../../src/sequence/audit-trail.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import { readReaches, type SkippedSeries } from "../../../src/sequence/public/offline.js";
+import { isAbsent, listRecords } from "../../../src/sequence/public/queries.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import type { NewCluster } from "../../../src/server/recovery/rebuild/force-new-cluster.js";
 import { readReachesAfter } from "../../../src/server/recovery/rebuild/issued.js";
@@ -276,8 +276,8 @@ t.test("the audit trail records the skipped range and the reason", async (t) => 
     setBackMs: () => replicated.setBackMs,
   };
   const queries = new SequenceQueries(stores.state, machine, reading);
-  const answer = await queries.run({ kind: "audit", prefix: "SG", after: "", limit: 10, filter: {} }, CLUSTER.now);
-  const records: readonly AuditRecord[] = answer.kind === "audit" ? answer.records : [];
+  const answer = await queries.run(listRecords, { prefix: "SG", after: "", limit: 10, filter: {} }, CLUSTER.now);
+  const records = isAbsent(answer) ? [] : answer.records;
   t.match(records, [
     { kind: "drawn", messageId: "3-0", count: 5 },
     {

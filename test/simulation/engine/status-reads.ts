@@ -1,5 +1,6 @@
 import type { LinearizableRead, LocalRead } from "../../../bench/history/history.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
+import { isAbsent, readStatus } from "../../../src/sequence/public/queries.js";
 import { NOWHERE } from "../operations/operation-kind.js";
 import type { OperationStep } from "./plan/plan.js";
 import type { World, WorldNode } from "./world.js";
@@ -79,7 +80,7 @@ export class StatusReads {
         appliedIndex = replica.appliedIndex;
         isFaulty = node.integrity === "faulty";
         const now = Math.max(node.time.wall(), replica.appliedTime);
-        return queries.run({ kind: "status", prefix: step.prefix, scope: NOWHERE }, now);
+        return queries.run(readStatus, { prefix: step.prefix, scope: NOWHERE }, now);
       })
       .then(
         (status) => {
@@ -87,10 +88,9 @@ export class StatusReads {
             if (node.integrity === "faulty") this.#world.divergence.answered(node, appliedIndex);
             return;
           }
-          const seen =
-            status.kind === "absent"
-              ? NOTHING
-              : { period: status.period, epoch: status.epoch, current: status.currentCounter };
+          const seen = isAbsent(status)
+            ? NOTHING
+            : { period: status.period, epoch: status.epoch, current: status.currentCounter };
           this.#checkAgainstEffects(step, appliedIndex, seen);
           const times = { id: `o${step.id}`, invoked, returned: this.#world.queue.nowMs };
           const { period, epoch, current } = seen;

@@ -1,6 +1,8 @@
 import t from "tap";
+import { readStatus } from "../../../src/sequence/public/queries.js";
 import type { MemberView } from "../../../src/server/api/backend.js";
-import { definition, drawn, LEADER, resetDone, statusAnswer } from "../../server/api/harness/scripted-backend.js";
+import { batch, draw, NOBODY } from "../../sequence/world.js";
+import { definition, drawn, LEADER, resetDone } from "../../server/api/harness/scripted-backend.js";
 import { folio, restNode } from "./harness/command-line.js";
 
 t.test("folio next draws a number and prints the server's response", async (t) => {
@@ -62,25 +64,25 @@ t.test("a batch that is too large to list is returned as ranges", async (t) => {
 
 t.test("folio status shows a sequence's current state", async (t) => {
   const { backend, url } = await restNode(t);
-  backend.answer = async () => statusAnswer;
+  backend.world.drawn(batch("SG", 12));
   const parameters = ["status", "SG", "--consistency", "local", "--site", "B1"];
   const { stdout, stderr } = await folio(parameters, { FOLIO_SERVER: url });
   t.match(JSON.parse(stdout), { current_counter: 12, next_full_number: "SG000013" }, stderr);
-  t.match(backend.queries, [{ consistency: "local", query: { kind: "status", prefix: "SG", scope: { site: "B1" } } }]);
+  t.has(backend.queries, [
+    { consistency: "local", query: readStatus, fields: { prefix: "SG", scope: { site: "B1" } } },
+  ]);
 });
 
 t.test("folio config shows, changes and lists definitions", async (t) => {
   const { backend, url } = await restNode(t);
-  backend.answer = async ({ kind }) =>
-    kind === "definitions" ? { kind, definitions: [definition], next: undefined } : { kind: "definition", definition };
+  backend.world.configured("SG", { template: "%s%06d" });
   backend.result = async () => ({ kind: "configured", definition: { ...definition, version: 2 }, created: false });
   const env = { FOLIO_SERVER: url, FOLIO_API_KEY: "admin-key" };
   t.match(JSON.parse((await folio("config get SG", env)).stdout), { prefix: "SG", version: 1 });
   const listed = await folio("config list -o table", env);
   t.match(listed.stdout, /SG +│ %s%06d +│ never/);
   t.notMatch(listed.stdout, /more:/);
-  backend.answer = async ({ kind }) =>
-    kind === "definitions" ? { kind, definitions: [definition], next: "SG" } : { kind: "absent" };
+  backend.world.configured("TAX", {});
   t.match((await folio("config list -o table --limit 1", env)).stdout, /\nmore: --after SG\n$/);
   const set = await folio(
     "config set SG --template {PREFIX}{YYYY}-{SEQ:4} --padding 4 --separator - --start 5 --step 2 --maximum 9999 " +
@@ -138,27 +140,12 @@ t.test("folio reset changes a counter's value", async (t) => {
   ]);
 });
 
-const record = {
-  messageId: "1-0",
-  kind: "drawn",
-  prefix: "SG",
-  time: 0,
-  principal: "anonymous",
-  clientId: "erp",
-  generatedBy: "\u001b[31m\u202ered",
-  correlationId: "",
-  requestId: "r",
-  firstFullNumber: "SG000001",
-  lastFullNumber: "SG000001",
-  count: 1,
-} as const;
-
 t.test("folio audit shows one page of records, the active filters, and how to get the next page", async (t) => {
   const { backend, url } = await restNode(t);
-  backend.answer = async (query) => {
-    const last = query.kind === "audit" && query.after === "2-0";
-    return { kind: "audit", records: [{ ...record, messageId: last ? "3-0" : "1-0" }], next: last ? undefined : "2-0" };
-  };
+  const provenance = { ...NOBODY, clientId: "erp", generatedBy: "anna", correlationId: "c" };
+  for (let count = 0; count < 2; count++) backend.world.number("SG", { provenance });
+  backend.world.number("SG", { provenance: { ...NOBODY, generatedBy: "\u001b[31m\u202ered" } });
+  backend.world.entry(Array.from({ length: 1000 }, () => draw("SG")));
   const env = { FOLIO_SERVER: url };
   const page = await folio(
     "audit SG -o table --limit 1 --kind drawn --client-id erp --generated-by anna --correlation-id c " +
@@ -166,45 +153,48 @@ t.test("folio audit shows one page of records, the active filters, and how to ge
     env,
   );
   t.match(page.stdout, /Z │ drawn +│ SG +│ SG000001/, page.stderr);
-  t.match(page.stdout, /more: --after 2-0/);
-  t.notOk(page.stdout.includes("\u001b"), "terminal escape sequences in stored text aren't printed");
-  t.match(page.stdout, "\\u202ered", "a right-to-left override is escaped");
-  t.match(backend.queries[0]?.query, {
-    kind: "audit",
+  t.match(page.stdout, /more: --after 1-0/);
+  t.match(backend.queries[0]?.fields, {
     prefix: "SG",
     limit: 1,
-    filter: { kinds: ["drawn"], clientId: "erp", generatedBy: "anna", correlationId: "c", from: 1767225600000 },
+    filter: {
+      kinds: ["drawn"],
+      clientId: "erp",
+      generatedBy: "anna",
+      correlationId: "c",
+      from: 1767225600000,
+    },
   });
   const all = await folio("audit SG --all -o table", env);
-  t.match(all.stdout, /1-0[\s\S]*3-0/);
+  t.match(all.stdout, /1-0[\s\S]*4-999/);
   t.notMatch(all.stdout, /more:/);
+  t.notOk(all.stdout.includes("\u001b"), "terminal escape sequences in stored text aren't printed");
+  t.match(all.stdout, "\\u202ered", "a right-to-left override is escaped");
 });
 
 t.test("CSV output contains the whole audit trail unless a limit is given", async (t) => {
   const { backend, url } = await restNode(t);
-  backend.answer = async (query) => {
-    const isLast = query.kind === "audit" && query.after === "2-0";
-    return { kind: "audit", records: [{ ...record, clientId: "=1+1" }], next: isLast ? undefined : "2-0" };
-  };
+  // More records than fit on one page.
+  backend.world.entry(Array.from({ length: 1001 }, () => draw("SG", { provenance: { ...NOBODY, clientId: "=1+1" } })));
   const all = await folio("audit SG -o csv", { FOLIO_SERVER: url });
   const [header = "", first = "", ...rest] = all.stdout.split("\r\n");
   t.match(header, /^\ufefftime,kind,prefix,first_full_number,/, all.stderr);
-  t.match(first, /^1970-01-01T00:00:00.000Z,drawn,SG,SG000001,SG000001,1,.*,'=1\+1,/);
-  t.same(rest, [first, ""]);
+  t.match(first, /^2026-11-20T08:00:00.000Z,drawn,SG,SG000001,SG000001,1,.*,'=1\+1,/);
+  t.match(rest.slice(999), [/,SG001001,/, /^$/]);
   const page = await folio("audit SG -o csv --limit 1", { FOLIO_SERVER: url });
   t.equal(page.stdout, `${header}\r\n${first}\r\n`);
-  t.equal(page.stderr, "more: --after 2-0\n");
+  t.equal(page.stderr, "more: --after 1-0\n");
 });
 
 t.test(
   "folio audit without a prefix covers all sequences, and can sort newest first or filter by document",
   async (t) => {
     const { backend, url } = await restNode(t);
-    backend.answer = async () => ({ kind: "audit", records: [record], next: undefined });
+    backend.world.number("SG", { documentRef: "order-1" });
     const page = await folio("audit -o table --newest-first --document-ref order-1", { FOLIO_SERVER: url });
     t.match(page.stdout, /│ drawn +│ SG/, page.stderr);
-    t.match(backend.queries[0]?.query, { newestFirst: true, filter: { documentRef: "order-1" } });
-    t.notOk("prefix" in (backend.queries[0]?.query ?? {}));
+    t.match(backend.queries[0]?.fields, { newestFirst: true, filter: { documentRef: "order-1" } });
+    t.notOk("prefix" in Object(backend.queries[0]?.fields));
   },
 );
 

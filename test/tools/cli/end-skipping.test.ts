@@ -1,4 +1,5 @@
 import t, { type Test } from "tap";
+import { listRecords } from "../../../src/sequence/public/queries.js";
 import { batch, NOBODY, reset } from "../../sequence/world.js";
 import { person } from "./harness/terminal-user.js";
 
@@ -13,10 +14,7 @@ async function restored(t: Test) {
   const { world, backend, script } = user;
   world.configured("FE", { template: "FE{SEQ}", start: 101, maximum: 103 });
   await backend.propose(batch("FE", 2));
-  const { answer } = await backend.query(
-    { kind: "audit", after: "", limit: 1, newestFirst: true, filter: {} },
-    "local",
-  );
+  const { answer } = await backend.query(listRecords, { after: "", limit: 1, newestFirst: true, filter: {} }, "local");
   // Do what a restore with a safety distance of 20 does: move the counters, and start skipping at the next log entry.
   // `mayBeIssued` marks the skipped numbers as possibly issued by lost draws.
   const skip = { since: Number.parseInt(Object(answer).records[0].messageId, 10) + 1, distance: 20, lost: [] };

@@ -1,4 +1,5 @@
 import t from "tap";
+import { findNumber, readDefinition } from "../../../src/sequence/public/queries.js";
 import { draw, voided } from "../../sequence/world.js";
 import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
 import { folio } from "../cli/harness/command-line.js";
@@ -115,7 +116,7 @@ t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, as
     await page.getByRole("dialog").locator("[name=reason]").fill("dated on paper");
     await press("Correct it");
     await page.getByText(/would be M202603-001/).waitFor();
-    t.match(await world.query({ kind: "number", prefix: "MONTH", fullNumber: "M202611-001" }), {
+    t.match(await world.query(findNumber, { prefix: "MONTH", fullNumber: "M202611-001" }), {
       numbers: [{ date: { month: 11 } }],
     });
     await press("Correct it anyway");
@@ -147,8 +148,8 @@ t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, as
       await press("Deactivate REE");
       await press("Keep EVERX");
       await page.getByText("looks like a typo").first().waitFor({ state: "detached" });
-      t.match(await world.query({ kind: "definition", prefix: "REE" }), { definition: { isActive: false } });
-      t.match(await world.query({ kind: "definition", prefix: "EVERX" }), { kind: "definition" });
+      t.match(await world.query(readDefinition, { prefix: "REE" }), { definition: { isActive: false } });
+      t.match(await world.query(readDefinition, { prefix: "EVERX" }), { definition: { prefix: "EVERX" } });
       await press("New key");
       await page.getByText(/makes keys mandatory/).waitFor();
       await press("Cancel");

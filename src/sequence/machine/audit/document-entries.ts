@@ -1,7 +1,6 @@
-import { type AuditKind, DOCUMENT_KINDS } from "../../audit-trail.js";
+import { type AuditFilter, type AuditKind, DOCUMENT_KINDS } from "../../audit-trail.js";
 import { otherSpellings } from "../../compat/spellings.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
-import type { AuditFilter } from "../../query-types/audit.js";
 import { normalForms, normalizedDocument, otherCases } from "../../state/normalize.js";
 import { isOneSequence } from "../../tenants.js";
 import { auditIndexOf, explanationRange, seriesRange } from "../codec/row-keys.js";

@@ -1,4 +1,4 @@
-import type { ChainHead } from "../../query-types/audit.js";
+import type { ChainHead } from "../../checkpoint-text.js";
 import { auditRange } from "../codec/row-keys.js";
 import type { Reading } from "../reading.js";
 import { readExportPage } from "./export.js";
@@ -29,7 +29,7 @@ export class EarlierHeads {
 async function readEarlier(reading: Reading, prefix: string): Promise<ChainHead> {
   const earlier = new EarlierRecords();
   for (let after = 0, until = 0; ; ) {
-    const page = await readExportPage(reading, { kind: "export", prefix, after, until });
+    const page = await readExportPage(reading, { prefix, after, until });
     for (const line of page.lines) {
       // Records from before the chain have the number 0.
       if (!line.startsWith('{"record":0,')) return headOf(prefix, earlier);

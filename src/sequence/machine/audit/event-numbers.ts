@@ -1,12 +1,10 @@
 import type { JournalEntry } from "../../../raft/machine.js";
-import type { AuditRecord } from "../../audit-trail.js";
-import type { Query } from "../../query.js";
-import type { EventRecord, FormattedNumber } from "../../query-types/audit.js";
+import type { AuditRecord, EventRecord, FormattedNumber } from "../../audit-trail.js";
 import type { CommandResult } from "../../result.js";
 import type { Written } from "../../settlement/result.js";
 import type { NumberRange } from "../../state/series.js";
 import type { Reading } from "../reading.js";
-import type { JournalPage } from "./reader.js";
+import type { EventSearch, JournalPage } from "./reader.js";
 
 /** A page has at most this many numbers. A larger draw is split into parts. */
 const NUMBERS_PER_PAGE = 1000;
@@ -29,8 +27,8 @@ export class EventNumbers {
   /** @param read reads a page without the numbers */
   async page(
     reading: Reading,
-    query: Query<"events">,
-    read: (query: Query<"events">) => Promise<JournalPage>,
+    query: EventSearch,
+    read: (query: EventSearch) => Promise<JournalPage>,
   ): Promise<JournalPage> {
     const partCursor = PART.exec(query.after)?.slice(1).map(Number) ?? [];
     const [index = 0, ordinal = 0, count = 0] = partCursor;

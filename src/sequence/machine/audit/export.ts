@@ -2,7 +2,7 @@ import { StoredAuditLink } from "../../../generated/folio/sequence/v1/sequence.j
 import { instantText } from "../../../lib/time.js";
 import type { JournalEntry, StateRow } from "../../../raft/machine.js";
 import { type AuditEntry, canonicalAuditLine } from "../../audit-line.js";
-import type { Found, Query } from "../../query.js";
+import type { NumberRange } from "../../state/series.js";
 import { indexFrom } from "../../state/slot-ranges.js";
 import { decodeCommand } from "../codec/commands.js";
 import { decodeResult } from "../codec/results.js";
@@ -22,11 +22,31 @@ const PAGE_LENGTH = 32 * 1024;
 /** The commands that are decoded without a pause: a fraction of a millisecond. */
 const COMMANDS_PER_SLICE = 64;
 
+export interface ExportSelection {
+  readonly prefix: string;
+  /** ms since the epoch, inclusive / exclusive. */
+  readonly from?: number;
+  readonly to?: number;
+  /** The previous page's `next`; 0 for the first page. */
+  readonly after: number;
+  /** The previous page's `until`; 0 means the newest entry now. */
+  readonly until: number;
+  /** Only these ranges of log entries, ascending. */
+  readonly entries?: readonly NumberRange[];
+}
+
+export interface ExportPage {
+  /** One JSON record per line. */
+  readonly lines: readonly string[];
+  readonly next: number | undefined;
+  readonly until: number;
+}
+
 /**
  * Reads a sequence's records in the form that its chain hashes: whole entries, with none left out between the first and
  * the last, unless the query selects some. Every page but the last has at least one record.
  */
-export async function readExportPage(reading: Reading, query: Query<"export">): Promise<Found<"export">> {
+export async function readExportPage(reading: Reading, query: ExportSelection): Promise<ExportPage> {
   const { after } = query;
   const until = query.until === 0 ? reading.node.appliedIndex() : query.until;
   let first = after === 0 ? firstEntry(reading, query, until) : after + 1;
@@ -35,15 +55,15 @@ export async function readExportPage(reading: Reading, query: Query<"export">): 
     const { lines, isOver, reached } = await readLines(reading, rows, query);
     const last = rows.at(-1);
     const isLast = last === undefined || (rows.length < ENTRIES_PER_PAGE && auditIndexOf(last.key) === reached);
-    if (isOver || isLast) return { kind: "export", lines, next: undefined, until };
-    if (lines.length > 0) return { kind: "export", lines, next: reached, until };
+    if (isOver || isLast) return { lines, next: undefined, until };
+    if (lines.length > 0) return { lines, next: reached, until };
     first = reached + 1;
   }
 }
 
 async function rowsOfPage(
   reading: Reading,
-  { prefix, entries }: Query<"export">,
+  { prefix, entries }: ExportSelection,
   bounds: Span,
 ): Promise<readonly StateRow[]> {
   const rows: StateRow[] = [];
@@ -54,7 +74,7 @@ async function rowsOfPage(
 }
 
 /** Finds the first entry that may be in the requested time range. */
-function firstEntry(reading: Reading, { from }: Query<"export">, newest: number): number {
+function firstEntry(reading: Reading, { from }: ExportSelection, newest: number): number {
   const clockSetBackAt = reading.tables.clockSetBackAt();
   // If the clock was ever set back, times may not ascend.
   if (from === undefined || clockSetBackAt > 0) return 1;
@@ -64,7 +84,7 @@ function firstEntry(reading: Reading, { from }: Query<"export">, newest: number)
 async function readLines(
   reading: Reading,
   rows: readonly StateRow[],
-  { prefix, from = 0, to = Number.POSITIVE_INFINITY, after, entries = [] }: Query<"export">,
+  { prefix, from = 0, to = Number.POSITIVE_INFINITY, after, entries = [] }: ExportSelection,
 ): Promise<{ readonly lines: readonly string[]; readonly isOver: boolean; readonly reached: number }> {
   const lines: string[] = [];
   let length = 0;

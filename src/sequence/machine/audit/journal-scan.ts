@@ -1,4 +1,4 @@
-import type { AuditFilter } from "../../query-types/audit.js";
+import type { AuditFilter } from "../../audit-trail.js";
 import { indexFrom } from "../../state/slot-ranges.js";
 import { auditIndexOf, auditRange } from "../codec/row-keys.js";
 import type { Reading } from "../reading.js";

@@ -1,8 +1,13 @@
 import { type JournalEntry, type JournaledCommand, journalKey } from "../../../raft/machine.js";
-import { type AuditKind, type AuditRecord, COMMAND_FAILED, isOfCluster } from "../../audit-trail.js";
+import {
+  type AuditFilter,
+  type AuditKind,
+  type AuditRecord,
+  COMMAND_FAILED,
+  type EventRecord,
+  isOfCluster,
+} from "../../audit-trail.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
-import type { Query } from "../../query.js";
-import { type AuditFilter, type EventRecord, LATEST } from "../../query-types/audit.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
 import { foldedDocument, isUuid, normalForms, normalizedDocument } from "../../state/normalize.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
@@ -51,6 +56,42 @@ export interface JournalIndexes {
   readonly months: MonthIndex;
 }
 
+/** A value for `after` that returns only future events. */
+export const LATEST = "latest";
+
+export interface RecordSearch {
+  /** A prefix or pattern; absent: all sequences. */
+  readonly prefix?: string;
+  /** Absent: oldest first. */
+  readonly newestFirst?: boolean;
+  /** Start after this message id, in the requested order; "" starts at the beginning. */
+  readonly after: string;
+  /** 1 to 1000. */
+  readonly limit: number;
+  readonly filter: AuditFilter;
+}
+
+export interface EventSearch {
+  readonly prefix?: string;
+  /** A message id, LATEST, a response's cursor, or the id of a part of a large draw (`12-0-1000`). */
+  readonly after: string;
+  readonly limit: number;
+  readonly filter: AuditFilter;
+  /** Include every issued number in its event. */
+  readonly expand?: boolean;
+  /** Complete each change of a number from its draw, and let it match the filters that the draw matches. */
+  readonly withDraw?: boolean;
+  /** The client is waiting for its stream to open, so the page must not take long. */
+  readonly opensStream?: boolean;
+  /**
+   * The node has every committed event, so a cursor beyond them is foreign. Waiting for the log to reach it would
+   * silently skip the events in between.
+   */
+  readonly isUpToDate?: boolean;
+}
+
+type PageRequest = (RecordSearch & { readonly kind: "audit" }) | (EventSearch & { readonly kind: "events" });
+
 export interface JournalPage {
   readonly records: readonly EventRecord[];
   /** The cursor of the next page; undefined if there is none yet. */
@@ -77,7 +118,7 @@ interface Start {
 export async function readJournalPage(
   reading: Reading,
   indexes: JournalIndexes,
-  query: Query<"audit"> | Query<"events">,
+  query: PageRequest,
   lookUp?: DrawLookup,
 ): Promise<JournalPage> {
   const { filter, limit } = query;
@@ -127,7 +168,7 @@ function costIfLacking(reading: Reading, index: number, fragment: Buffer | undef
 }
 
 /** Plans which journal entries a query must read, using the indexes by time, sequence and document. */
-async function walkOf(reading: Reading, indexes: JournalIndexes, query: Query<"audit"> | Query<"events">) {
+async function walkOf(reading: Reading, indexes: JournalIndexes, query: PageRequest) {
   const { filter } = query;
   const prefix = query.prefix ?? (filter.kinds?.every(isOfCluster) === true ? CLUSTER : undefined);
   const appliedIndex = reading.node.appliedIndex();
@@ -151,11 +192,7 @@ async function walkOf(reading: Reading, indexes: JournalIndexes, query: Query<"a
 }
 
 /** undefined unless the query only wants such entries. Events never skip any, because their cursor must advance. */
-async function undatedEntries(
-  reading: Reading,
-  indexes: JournalIndexes,
-  { kind, prefix, filter }: Query<"audit"> | Query<"events">,
-) {
+async function undatedEntries(reading: Reading, indexes: JournalIndexes, { kind, prefix, filter }: PageRequest) {
   if (kind === "events" || prefix === undefined || isPattern(prefix)) return undefined;
   return filter.kinds?.every((one) => UNDATED_KINDS.includes(one))
     ? indexes.months.everyMonth(reading, prefix)
@@ -212,7 +249,7 @@ function isAbout(command: JournaledCommand, prefix: string | undefined): boolean
   return prefix === undefined || selects(prefix, prefixOfCommand(command.payload) ?? CLUSTER);
 }
 
-function mayLookUpDocument(query: Query<"audit"> | Query<"events">): boolean {
+function mayLookUpDocument(query: PageRequest): boolean {
   if (query.kind === "audit") return true;
   // A document's row leads to its draw, but not to later changes.
   if (query.withDraw === true) return false;
@@ -220,7 +257,7 @@ function mayLookUpDocument(query: Query<"audit"> | Query<"events">): boolean {
   return query.opensStream !== true || isOneSequence(query.prefix);
 }
 
-function commandsPerPage(query: Query<"audit"> | Query<"events">, { among, prefix }: Walk): number {
+function commandsPerPage(query: PageRequest, { among, prefix }: Walk): number {
   // Shorter pages would repeat the lookup in every sequence more often.
   if (query.kind === "audit" || (among !== undefined && !isOneSequence(prefix))) return Number.POSITIVE_INFINITY;
   return query.withDraw === true ? LOOKUPS_PER_PAGE : COMMANDS_PER_PAGE;

@@ -1,10 +1,37 @@
+import type { Definition } from "../../definition/definition.js";
 import { tenantCopy, unusedCopy } from "../../definition-checks/validate.js";
-import type { Query } from "../../query.js";
-import type { Absent } from "../../query-kind.js";
 import type { Sequence } from "../../state/ledger.js";
 import { DEFAULT_SETTINGS } from "../../state/settings.js";
 import { localName } from "../../tenants.js";
 import type { Reading } from "../reading.js";
+
+/** There is no such sequence. */
+export interface Absent {
+  readonly kind: "absent";
+  /** The sequence was deleted; absent if the prefix was never used. */
+  readonly wasDeleted?: boolean;
+  /** true: a draw won't create it, so it has to be defined. */
+  readonly needsDefinition?: true;
+  /** The definition that the tenant would get. */
+  readonly copy?: Definition;
+  /** With `copy`: the version of the per-tenant definition. */
+  readonly sharedVersion?: number;
+}
+
+export interface OrShared {
+  /** If a tenant doesn't have the sequence yet, answer as its copy of the per-tenant definition would, with version 0. */
+  readonly orShared?: boolean | undefined;
+}
+
+export function isAbsent(answer: unknown): answer is Absent {
+  return typeof answer === "object" && answer !== null && "kind" in answer && answer.kind === "absent";
+}
+
+/** The sequence that a query is about. If there is none, the query returns what this returns. */
+export function sequenceOf(reading: Reading, prefix: string, { orShared }: OrShared = {}): Sequence | Absent {
+  const sequence = reading.tables.sequence(prefix) ?? (orShared === true ? unsavedCopy(reading, prefix) : undefined);
+  return sequence ?? absent(reading, prefix);
+}
 
 export function exists(reading: Reading, prefix: string): boolean {
   return reading.tables.sequence(prefix) !== undefined;
@@ -29,13 +56,7 @@ export function absent(reading: Reading, prefix: string): Absent {
 }
 
 /** An unsaved copy of the shared definition, for previews and dry runs before a tenant has the sequence. */
-export function unsavedCopy(reading: Reading, query: Query, prefix: string): Sequence | undefined {
-  const { kind } = query;
-  const isDryRun = kind === "preview" || kind === "importDryRun" || kind === "otherText";
-  if (!isDryRun && !("orShared" in query && query.orShared === true)) return undefined;
-  // Closing a period doesn't recreate a deleted sequence, so the queries that prepare a close mustn't find one
-  // either.
-  if ((kind === "period" || kind === "periodReport") && wasUsed(reading, prefix)) return undefined;
+export function unsavedCopy(reading: Reading, prefix: string): Sequence | undefined {
   const copy = unusedCopy(reading.tables, prefix, { index: 0, time: reading.now });
   return copy && { ...copy, definition: { ...copy.definition, version: 0 } };
 }

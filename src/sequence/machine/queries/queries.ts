@@ -1,6 +1,5 @@
 import { NEWEST_LEVEL, type StateStore } from "../../../raft/machine.js";
 import { rulesAt } from "../../levels.js";
-import type { Query, QueryAnswer, QueryKind } from "../../query.js";
 import { DocumentEntries } from "../audit/document-entries.js";
 import { EarlierHeads } from "../audit/earlier-heads.js";
 import { EventCursors } from "../audit/event-cursors.js";
@@ -8,9 +7,26 @@ import { EventNumbers } from "../audit/event-numbers.js";
 import { MonthIndex } from "../audit/month-index.js";
 import { type Pause, Reading, type ReadingNode, type Sources } from "../reading.js";
 import type { SequenceMachine } from "../sequence-machine.js";
-import { type Caches, HANDLERS } from "./handlers.js";
 import { NumberLookups } from "./numbers/number-lookups.js";
 import { StopScan } from "./sequences/stop-scan.js";
+
+/** A function that reads one node's applied state. It is never stored or sent. */
+export interface Query<Fields, Answer> {
+  (reading: Reading, fields: Fields, caches: Caches): Answer;
+  /** Whether it may read many rows or much of the journal. Such reads are limited per caller, and take turns. */
+  readonly isLong?: (fields: Fields) => boolean;
+}
+
+/** What a node remembers from one query to the next. */
+export interface Caches {
+  readonly cursors: EventCursors;
+  readonly documents: DocumentEntries;
+  readonly earlierHeads: EarlierHeads;
+  readonly eventNumbers: EventNumbers;
+  readonly lookups: NumberLookups;
+  readonly months: MonthIndex;
+  readonly stops: StopScan;
+}
 
 /** Answers queries from one node's applied state. README.md says which moment an answer shows. */
 export class SequenceQueries {
@@ -40,13 +56,13 @@ export class SequenceQueries {
    * @param pause yields to the node's other work, and throws once the caller has disconnected
    * @throws StorageFailure when the state cannot be read
    */
-  async run<Kind extends QueryKind>(
-    query: Query<Kind>,
+  async run<Fields, Answer>(
+    query: Query<Fields, Answer>,
+    fields: NoInfer<Fields>,
     now: number,
     level: number = NEWEST_LEVEL,
     pause: Pause = this.pause,
-  ): Promise<QueryAnswer<Kind>> {
-    const kind: Kind = query.kind;
-    return HANDLERS[kind](new Reading(this.#sources, now, rulesAt(level), pause), query, this.#caches);
+  ): Promise<Awaited<Answer>> {
+    return await query(new Reading(this.#sources, now, rulesAt(level), pause), fields, this.#caches);
   }
 }

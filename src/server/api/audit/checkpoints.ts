@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
+import { type ChainHead, type CheckpointListing, listCheckpoints } from "../../../sequence/public/queries.js";
 import { type Checkpoint, checkpointText } from "../../../sequence/public/reports.js";
-import type { ChainHead, Query } from "../../../sequence/public/requests.js";
 import type { CheckpointSigner } from "../backend.js";
 import type { EndpointDependencies } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
@@ -60,13 +60,9 @@ export const LIST_CHECKPOINTS = defineEndpoint({
  */
 export async function signedCheckpoints(
   { backend, signer }: Pick<EndpointDependencies, "backend" | "signer">,
-  query: Omit<Query<"checkpoints">, "kind">,
+  query: CheckpointListing,
 ) {
-  const { heads, earlier, next, journal } = await queryExisting(
-    backend,
-    { kind: "checkpoints", ...query },
-    "linearizable",
-  );
+  const { heads, earlier, next, journal } = await queryExisting(backend, listCheckpoints, query, "linearizable");
   const { clusterId } = backend.cluster();
   const time = new Date().toISOString();
   const sign = (head: ChainHead) => signCheckpoint({ clusterId, time, ...head }, signer);

@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 import { formatCivilDate } from "../../../sequence/definition/civil-date.js";
+import { documentOf, findNumber } from "../../../sequence/public/queries.js";
 import { positionOf } from "../../../sequence/public/reports.js";
-import { documentOf } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { fullNumberField, messageIdField, prefixField, reasonField, textField } from "../schema/fields.js";
@@ -59,7 +59,7 @@ export const EXPLAIN = defineEndpoint({
  * @param drawId the draw's message id; "": the latest draw
  */
 async function findUse(backend: Backend, prefix: string, text: string, drawId: string) {
-  const { numbers } = (await backend.query({ kind: "number", prefix, fullNumber: text }, "linearizable")).answer;
+  const { numbers } = (await backend.query(findNumber, { prefix, fullNumber: text }, "linearizable")).answer;
   const found = numbers.findLast(({ draw }) => drawId === "" || draw.messageId === drawId);
   if (found === undefined) {
     const [field, by] = numbers.length === 0 ? ["full_number", `from ${prefix}`] : ["message_id", `by ${drawId}`];

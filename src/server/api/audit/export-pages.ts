@@ -1,7 +1,7 @@
 import type { Consistency } from "../../../lib/administration.js";
 import { dayStart } from "../../../sequence/public/definitions.js";
+import { type ExportSelection, exportRecords, findPeriodEntries } from "../../../sequence/public/queries.js";
 import { documentFilter } from "../../../sequence/public/reports.js";
-import type { Query } from "../../../sequence/public/requests.js";
 import { CallerLimit } from "../auth/caller-limit.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { queryExisting } from "../endpoint/results.js";
@@ -14,7 +14,7 @@ export interface TimeRange {
 }
 
 /** An export's cursor: the index of the log entry to continue after, and that of the last entry to include. */
-export type ExportCursor = Pick<Query<"export">, "after" | "until">;
+export type ExportCursor = Pick<ExportSelection, "after" | "until">;
 
 const START: ExportCursor = { after: 0, until: 0 };
 
@@ -50,7 +50,7 @@ export class RecordExports {
   }
 }
 
-export interface ExportRequest extends TimeRange, Pick<Query<"export">, "entries"> {
+export interface ExportRequest extends TimeRange, Pick<ExportSelection, "entries"> {
   readonly prefix: string;
   /** Absent: start with the first record. */
   readonly cursor?: ExportCursor;
@@ -68,7 +68,7 @@ interface PageOptions<Written> extends ProposeOptions {
  */
 class PageIterator<Written> implements AsyncIterableIterator<Written, undefined> {
   readonly #backend: Backend;
-  readonly #query: Omit<Query<"export">, keyof ExportCursor>;
+  readonly #query: Omit<ExportSelection, keyof ExportCursor>;
   readonly #options: PageOptions<Written>;
   /** undefined after the last page. */
   #next: ExportCursor | undefined;
@@ -83,7 +83,7 @@ class PageIterator<Written> implements AsyncIterableIterator<Written, undefined>
   ) {
     this.#backend = backend;
     const times = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) };
-    this.#query = { kind: "export", prefix, ...times, ...(entries && { entries }) };
+    this.#query = { prefix, ...times, ...(entries && { entries }) };
     this.#options = options;
     this.#next = cursor;
   }
@@ -114,7 +114,13 @@ class PageIterator<Written> implements AsyncIterableIterator<Written, undefined>
 
   async #page(cursor: ExportCursor): Promise<RecordPage> {
     const query = { ...this.#query, ...cursor };
-    const { lines, next, until } = await queryExisting(this.#backend, query, this.#consistency, this.#options);
+    const { lines, next, until } = await queryExisting(
+      this.#backend,
+      exportRecords,
+      query,
+      this.#consistency,
+      this.#options,
+    );
     // The first read made this node catch up, so it already has every record of the later pages.
     this.#consistency = "local";
     this.#next = next === undefined ? undefined : { after: next, until };
@@ -138,7 +144,7 @@ export async function selectDocuments(
   { definition: { prefix }, calendars, days }: ResolvedPeriod,
   options: ProposeOptions,
 ) {
-  const query = { kind: "periodEntries", prefix, days, withMoved: true } as const;
-  const { entries, corrections } = await queryExisting(backend, query, "local", options);
+  const query = { prefix, days, withMoved: true } as const;
+  const { entries, corrections } = await queryExisting(backend, findPeriodEntries, query, "local", options);
   return { entries, isIncluded: documentFilter(calendars, days, corrections) };
 }

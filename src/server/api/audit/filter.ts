@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
+import type { AuditFilter } from "../../../sequence/public/queries.js";
 import { kindsChosen } from "../../../sequence/public/reports.js";
-import type { AuditFilter } from "../../../sequence/public/requests.js";
 import { auditKindField, INSTANT_EXPECTED, instantField, isDay, textField } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";

@@ -9,8 +9,16 @@ import {
 } from "../../../sequence/public/definitions.js";
 import { shownCounter } from "../../../sequence/public/formats.js";
 import { isPattern, isPrefix, selects } from "../../../sequence/public/names.js";
+import {
+  type Gap,
+  type GapCursor,
+  type GapPosition,
+  isAbsent,
+  listGaps,
+  readDefinition,
+} from "../../../sequence/public/queries.js";
 import { RESERVATION_EXPIRED } from "../../../sequence/public/reports.js";
-import type { Gap, GapCursor, GapPosition, SlotState } from "../../../sequence/public/requests.js";
+import type { SlotState } from "../../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";
@@ -92,14 +100,15 @@ export const LIST_GAPS = defineEndpoint({
     const after = parseCursor(cursor, prefix);
     const { gaps, next } = await queryExisting(
       backend,
-      { kind: "gaps", prefix, after, limit, states, period },
+      listGaps,
+      { prefix, after, limit, states, period },
       "linearizable",
       readOptions,
     );
     const definitions = new Map<string, Definition>();
     for (const owner of new Set(gaps.map((gap) => gap.prefix))) {
-      const { answer: known } = await backend.query({ kind: "definition", prefix: owner }, "local");
-      if (known.kind === "definition") definitions.set(owner, known.definition);
+      const { answer: known } = await backend.query(readDefinition, { prefix: owner }, "local");
+      if (!isAbsent(known)) definitions.set(owner, known.definition);
     }
     const listed = gaps.map((gap) => gapJson(gap, definitions.get(gap.prefix)));
     return { prefix, gaps: listed, next: formatCursor(next, prefix) };
@@ -170,8 +179,8 @@ export const LIST_UNCONFIRMED = defineEndpoint({
       onlyAttempts: request.only_attempts === true,
     };
     // The query for gaps can list slots in any state. "issued" means drawn, and not settled since.
-    const query = { kind: "gaps", prefix, after, limit, states: ["issued"], unconfirmed } as const;
-    const { gaps, next } = await queryExisting(backend, query, "linearizable", readOptions);
+    const query = { prefix, after, limit, states: ["issued"], unconfirmed } as const;
+    const { gaps, next } = await queryExisting(backend, listGaps, query, "linearizable", readOptions);
     const numbers = gaps.map((gap) => {
       const json = gapJson({ ...gap, changes: [] }, undefined);
       const { state, since: time, reason, declare_by, epoch, first_counter_text, last_counter_text, ...entry } = json;

@@ -1,4 +1,5 @@
 import { Type } from "typebox";
+import { listRecords } from "../../../sequence/public/queries.js";
 import { defineRpc } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import {
@@ -28,9 +29,10 @@ export const LIST_RECORDS_RPC = defineRpc({
   handler: async (request, { backend, readOptions }) => {
     const { prefix, after = "", limit, newest_first: newestFirst, from_time = "", to_time = "" } = request;
     const filter = { ...auditFilter(request), ...parseTimeRange(from_time, to_time) };
-    const query = { kind: "audit", after, limit: limit || PAGE_LIMIT_DEFAULT, newestFirst, filter } as const;
+    const query = { after, limit: limit || PAGE_LIMIT_DEFAULT, newestFirst, filter } as const;
     const { records, next = "" } = await queryExisting(
       backend,
+      listRecords,
       prefix === undefined ? query : { ...query, prefix },
       "linearizable",
       readOptions,

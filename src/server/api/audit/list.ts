@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
+import { listRecords } from "../../../sequence/public/queries.js";
 import type { AuditRecord } from "../../../sequence/public/reports.js";
-import type { Query } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
@@ -48,7 +48,7 @@ export const LIST_RECORDS = defineEndpoint({
   route: "GET /audit/:prefix",
   summary: "List the audit records of a sequence, such as draws, voids, resets and definition changes",
   request: { prefix: prefixField, ...pageFields },
-  handler: listRecords,
+  handler: recordsPage,
 });
 
 export const LIST_ALL_RECORDS = defineEndpoint({
@@ -57,10 +57,10 @@ export const LIST_ALL_RECORDS = defineEndpoint({
   route: "GET /audit",
   summary: "List the audit records of all sequences",
   request: anyFields.properties,
-  handler: listRecords,
+  handler: recordsPage,
 });
 
-async function listRecords(
+async function recordsPage(
   {
     prefix,
     after = "",
@@ -74,8 +74,8 @@ async function listRecords(
   const { backend, readOptions } = context;
   const newestFirst = order === "desc" ? { newestFirst: true } : {};
   const about = prefix === undefined ? {} : { prefix };
-  const query: Query<"audit"> = { kind: "audit", ...newestFirst, ...about, after, limit, filter: auditFilter(filter) };
-  const { records, next } = await queryExisting(backend, query, "linearizable", readOptions);
+  const query = { ...newestFirst, ...about, after, limit, filter: auditFilter(filter) };
+  const { records, next } = await queryExisting(backend, listRecords, query, "linearizable", readOptions);
   const listed: AuditRecord[] = [];
   for (const record of records) listed.push(addsNumbers ? await withNumbers(record, context) : record);
   return { records: listed.map(recordJson), next: next ?? null };

@@ -1,6 +1,6 @@
 import { Event } from "../../../generated/sequentialid/sequential_id.js";
 import { snakeCase } from "../../../sequence/public/names.js";
-import type { AuditFilter, EventRecord } from "../../../sequence/public/requests.js";
+import type { AuditFilter, EventRecord } from "../../../sequence/public/queries.js";
 import { filterProperties, parseTime } from "./filter.js";
 import { type AuditedEvent, recordJson } from "./record-schema.js";
 

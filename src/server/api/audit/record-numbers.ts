@@ -1,6 +1,6 @@
 import { EMPTY_SCOPE } from "../../../sequence/public/definitions.js";
+import { documentOf, findCounter, isAbsent } from "../../../sequence/public/queries.js";
 import type { AuditRecord } from "../../../sequence/public/reports.js";
-import { documentOf } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 
 /** Limits the lookup of a number that was released and drawn again many times. */
@@ -26,7 +26,7 @@ async function findNumber(record: AuditRecord, counter: number, { backend, readO
   const { prefix, period = "", scopeKey = "", messageId } = record;
   const slot = { prefix, period, scopeKey, scope: EMPTY_SCOPE, counter };
   // A local read is enough, because this node has just read the record.
-  const { answer } = await backend.query({ kind: "counter", ...slot, maxDraws: DRAWS_MAX }, "local", readOptions);
-  if (answer.kind === "absent") return undefined;
+  const { answer } = await backend.query(findCounter, { ...slot, maxDraws: DRAWS_MAX }, "local", readOptions);
+  if (isAbsent(answer)) return undefined;
   return answer.numbers.find(({ draw, changes }) => [draw, ...changes].some((one) => one.messageId === messageId));
 }

@@ -1,8 +1,9 @@
 import { type Static, type TSchema, Type } from "typebox";
 import { instantText } from "../../../lib/time.js";
 import { snakeCase } from "../../../sequence/public/names.js";
+import type { EventRecord } from "../../../sequence/public/queries.js";
 import { AUDIT_FIELDS, type AuditRecord, type AuditValues } from "../../../sequence/public/reports.js";
-import type { EventRecord, NumberRange } from "../../../sequence/public/requests.js";
+import type { NumberRange } from "../../../sequence/public/requests.js";
 import { instant, principalName } from "../schema/responses.js";
 import { changeJson } from "../schema/setting-names.js";
 

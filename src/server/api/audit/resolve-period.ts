@@ -1,10 +1,10 @@
 import { ALL_DAYS, type Days } from "../../../sequence/public/definitions.js";
-import type { Found, OrShared } from "../../../sequence/public/requests.js";
+import { type FoundPeriod, findPeriod, type OrShared } from "../../../sequence/public/queries.js";
 import type { Backend } from "../backend.js";
 import { queryExisting } from "../endpoint/results.js";
 import { invalidField } from "../schema/problem.js";
 
-export interface ResolvedPeriod extends Found<"period"> {
+export interface ResolvedPeriod extends FoundPeriod {
   readonly days: Days;
 }
 
@@ -23,7 +23,8 @@ export async function resolvePeriod(
 ): Promise<ResolvedPeriod> {
   const resolved = await queryExisting(
     backend,
-    { kind: "period", prefix, period: period ?? "", ...shared },
+    findPeriod,
+    { prefix, period: period ?? "", ...shared },
     "linearizable",
   );
   const days = period === undefined ? ALL_DAYS : resolved.days;

@@ -1,6 +1,7 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { type Static, Type } from "typebox";
 import { EMPTY_SCOPE } from "../../../sequence/public/definitions.js";
+import { countMonths, findCounter, findPeriodEntries } from "../../../sequence/public/queries.js";
 import type { SeriesName } from "../../../sequence/public/reports.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
@@ -42,20 +43,20 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
   example: { response: summaryExample },
   handler: async ({ prefix, period }, { backend, readOptions }) => {
     const { calendars, days } = await resolvePeriod(backend, prefix, period);
-    const search = { kind: "periodEntries", prefix, days, withMoved: false } as const;
-    const found = period === undefined ? undefined : await queryExisting(backend, search, "local", readOptions);
+    const search = { prefix, days, withMoved: false } as const;
+    const found =
+      period === undefined ? undefined : await queryExisting(backend, findPeriodEntries, search, "local", readOptions);
     const counting = {
-      kind: "monthCounts",
       prefix,
       days,
       calendars,
       time: Date.now(),
       ...(found && { entries: found.entries }),
     } as const;
-    const { counts } = await queryExisting(backend, counting, "local", readOptions);
+    const counts = await queryExisting(backend, countMonths, counting, "local", readOptions);
     const fullNumber = async ({ period, scope_key: scopeKey, epoch }: SeriesName, counter: number) => {
-      const query = { kind: "counter", prefix, counter, period, scope: EMPTY_SCOPE, scopeKey } as const;
-      const uses = (await queryExisting(backend, query, "local", readOptions)).numbers;
+      const query = { prefix, counter, period, scope: EMPTY_SCOPE, scopeKey } as const;
+      const uses = (await queryExisting(backend, findCounter, query, "local", readOptions)).numbers;
       return uses.findLast(({ draw }) => (draw.epoch ?? 0) === epoch)?.fullNumber ?? "";
     };
     const byMonth = new Map<string, MonthCount[]>();

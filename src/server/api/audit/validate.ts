@@ -1,6 +1,7 @@
 import { type Static, Type } from "typebox";
 import { PREFIX_SYNTAX } from "../../../sequence/public/names.js";
-import type { SeriesCount, SeriesRef } from "../../../sequence/public/requests.js";
+import { type SeriesCount, validateSeries } from "../../../sequence/public/queries.js";
+import type { SeriesRef } from "../../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { validationExample } from "../schema/examples.js";
@@ -64,8 +65,8 @@ export const VALIDATE_NUMBERS = defineEndpoint({
     { backend, readOptions },
   ) => {
     const after = cursor === "" ? undefined : parseCursor(cursor);
-    const query = { kind: "validation", prefix, after, limit, onlyRepeated: issued_twice, mayEndEarly } as const;
-    const { series, next: last } = await queryExisting(backend, query, "linearizable", readOptions);
+    const query = { prefix, after, limit, onlyRepeated: issued_twice, mayEndEarly } as const;
+    const { series, next: last } = await queryExisting(backend, validateSeries, query, "linearizable", readOptions);
     return {
       valid: series.every(({ problems }) => problems.length === 0),
       series: series.map(countJson),

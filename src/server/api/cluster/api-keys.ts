@@ -2,6 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { type Static, Type } from "typebox";
 import { instantText } from "../../../lib/time.js";
 import { snakeCase, withPlainBlanks } from "../../../sequence/public/names.js";
+import { listKeyHolders } from "../../../sequence/public/queries.js";
 import { type ChangeKey, type KeyLimits, limitsRefusal } from "../../../sequence/public/requests.js";
 import { CLUSTER_KEY_PREFIX } from "../auth/api-keys.js";
 import { CALLER_NAME_EXPECTED, isCallerName } from "../auth/caller-name.js";
@@ -124,7 +125,7 @@ export const LIST_KEYS = defineEndpoint({
     },
   },
   handler: async ({ with_keyless: withKeyless = false }, { backend, isOpen, shared }) => {
-    const { holders } = (await backend.query({ kind: "keyHolders" }, "linearizable")).answer;
+    const { answer: holders } = await backend.query(listKeyHolders, {}, "linearizable");
     return {
       callers: holders.map(({ name, role, limits, formerNames, keys, changedAt, changedBy }) => ({
         name,

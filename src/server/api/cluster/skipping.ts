@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import type { Found } from "../../../sequence/public/requests.js";
+import { listPendingSkips, type PendingSkips } from "../../../sequence/public/queries.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { reasonField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";
@@ -27,7 +27,7 @@ const pendingProperties = {
   }),
 };
 
-function pendingJson({ counters, isMore }: Found<"pendingSkips">) {
+function pendingJson({ counters, isMore }: PendingSkips) {
   return {
     counters: counters.map(({ prefix, period, scopeKey }) => ({ prefix, period, scope_key: scopeKey })),
     more: isMore,
@@ -47,7 +47,7 @@ export const GET_SKIPPING = defineEndpoint({
   }),
   example: { response: { skipping: true, counters: [{ prefix: "INV", period: "2026", scope_key: "" }], more: false } },
   handler: async (_request, { backend, readOptions }) => {
-    const { answer } = await backend.query({ kind: "pendingSkips" }, "linearizable", readOptions);
+    const { answer } = await backend.query(listPendingSkips, {}, "linearizable", readOptions);
     return { skipping: answer.isSkipping, ...pendingJson(answer) };
   },
 });
@@ -72,7 +72,7 @@ export const END_SKIPPING = defineEndpoint({
     response: { message: ENDED, was_skipping: true, counters: [], more: false },
   },
   handler: async ({ reason }, { backend, propose, readOptions }) => {
-    const { answer } = await backend.query({ kind: "pendingSkips" }, "linearizable", readOptions);
+    const { answer } = await backend.query(listPendingSkips, {}, "linearizable", readOptions);
     const { wasSkipping } = await propose({ kind: "endSkipping", reason }, "skippingEnded");
     const message = wasSkipping ? ENDED : "no numbers were being skipped";
     return { message, was_skipping: wasSkipping, ...pendingJson(answer) };

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { OperatingFailure } from "../../../lib/errors.js";
-import type { ScopeValues } from "../../../sequence/public/definitions.js";
-import { SITES_SEQUENCE } from "../../../sequence/public/definitions.js";
+import { type ScopeValues, SITES_SEQUENCE } from "../../../sequence/public/definitions.js";
+import { isAbsent, readDefinition } from "../../../sequence/public/queries.js";
 import { compareMessageIds } from "../../../sequence/public/reports.js";
 import type { Command, CommandResult, Draw, Provenance } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
@@ -40,8 +40,8 @@ export class DemoNumbers {
    * @throws OperatingFailure, or Problem NOT_FOUND if the sequence is missing and AUTO_CREATE is off
    */
   async open(): Promise<void> {
-    const { answer } = await this.#backend.query({ kind: "definition", prefix: SITES_SEQUENCE }, "linearizable");
-    if (answer.kind === "absent" && answer.needsDefinition === true) throw noSitesSequence();
+    const { answer } = await this.#backend.query(readDefinition, { prefix: SITES_SEQUENCE }, "linearizable");
+    if (isAbsent(answer) && answer.needsDefinition === true) throw noSitesSequence();
     await this.#propose({
       kind: "configure",
       provenance: this.#provenance,
@@ -92,7 +92,7 @@ export class DemoNumbers {
 
   /** This node has applied every draw that it has answered, so its own state is recent enough. */
   #eventsAfter(after: string) {
-    const query = { kind: "events", prefix: SITES_SEQUENCE, after, limit: EVENTS_PER_READ, filter: {} } as const;
+    const query = { prefix: SITES_SEQUENCE, after, limit: EVENTS_PER_READ, filter: {} } as const;
     return ownEvents(this.#backend, query);
   }
 

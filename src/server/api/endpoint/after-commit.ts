@@ -31,8 +31,10 @@ export async function trackCommits<Result>(
   const tracked: Backend = {
     isLeader: backend.isLeader,
     cluster: () => backend.cluster(),
-    query: (query, consistency, options) =>
-      confirmAfter(backend.query(query, consistency, options), () => (mayHaveCommitted ? undefined : afterRead?.())),
+    query: (query, fields, consistency, options) =>
+      confirmAfter(backend.query(query, fields, consistency, options), () =>
+        mayHaveCommitted ? undefined : afterRead?.(),
+      ),
     propose: async (command, options) => {
       try {
         const result = await backend.propose(command, options);

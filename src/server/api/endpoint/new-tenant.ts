@@ -8,7 +8,7 @@ import {
   tenantOf,
   withTenant,
 } from "../../../sequence/public/names.js";
-import type { Found } from "../../../sequence/public/requests.js";
+import { isAbsent, listTenants, readDefinition, type TenantPage } from "../../../sequence/public/queries.js";
 import type { Backend } from "../backend.js";
 import type { Caller } from "../schema/caller.js";
 import { PAGE_LIMIT_MAX } from "../schema/fields.js";
@@ -26,8 +26,8 @@ export async function checkNewTenant(
 ): Promise<void> {
   const tenant = tenantOf(prefix);
   if (tenant === "") return;
-  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", writeOptions);
-  if (answer.kind !== "absent" || answer.copy === undefined) return;
+  const { answer } = await backend.query(readDefinition, { prefix }, "linearizable", writeOptions);
+  if (!isAbsent(answer) || answer.copy === undefined) return;
   const problem = newTenantProblem(prefix, await findTenants(backend, caller, plainId(tenant)), field);
   if (problem !== undefined) throw problem;
 }
@@ -67,9 +67,9 @@ export function findTenants(backend: Backend, caller: Caller, search: string): P
 
 async function readTenants(backend: Backend, patterns: readonly string[], search: string): Promise<Set<string>> {
   const ids = new Set<string>();
-  const query = { kind: "tenants", search, limit: PAGE_LIMIT_MAX, patterns } as const;
+  const query = { search, limit: PAGE_LIMIT_MAX, patterns } as const;
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const page: Found<"tenants"> = (await backend.query({ ...query, after }, "local")).answer;
+    const page: TenantPage = (await backend.query(listTenants, { ...query, after }, "local")).answer;
     for (const { tenant } of page.tenants) ids.add(tenant);
     after = page.next;
   }

@@ -3,7 +3,8 @@ import { instantText } from "../../../lib/time.js";
 import { type CivilDate, formatCivilDate, isSameDay } from "../../../sequence/definition/civil-date.js";
 import { fewLeft } from "../../../sequence/public/advice.js";
 import { NumberRenderers, type RenderNumber } from "../../../sequence/public/formats.js";
-import type { Drawn, FormattedNumber, NumberRange } from "../../../sequence/public/requests.js";
+import type { FormattedNumber } from "../../../sequence/public/queries.js";
+import type { Drawn, NumberRange } from "../../../sequence/public/requests.js";
 import { FULL_NUMBERS_MAX } from "../schema/fields.js";
 
 /** The values in a draw's response, before REST or gRPC gives them field names. */

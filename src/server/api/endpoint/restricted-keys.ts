@@ -1,8 +1,8 @@
 import type { Consistency } from "../../../lib/administration.js";
 import type { Definition } from "../../../sequence/public/definitions.js";
 import { intersect, isPattern, selects, sortKey, tenantOf } from "../../../sequence/public/names.js";
+import { type DefinitionListing, isAbsent, listDefinitions, readDefinition } from "../../../sequence/public/queries.js";
 import { CLUSTER_KINDS } from "../../../sequence/public/reports.js";
-import type { Query } from "../../../sequence/public/requests.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { Backend } from "../backend.js";
 import { Problem } from "../schema/problem.js";
@@ -83,18 +83,18 @@ function clusterProblem({ principal, isAdministrator = false }: RestrictedCaller
 export async function visibleDefinitions(
   { readablePrefixes }: Pick<RestrictedCaller, "readablePrefixes">,
   backend: Backend,
-  page: Omit<Query<"definitions">, "kind">,
+  page: DefinitionListing,
   consistency: Consistency,
 ): Promise<{ readonly definitions: readonly Definition[]; readonly next?: string | undefined }> {
   const { after, limit, start = "", pattern: wanted } = page;
   const read = async (pattern: string | undefined) => {
     if (pattern === undefined || isPattern(pattern)) {
-      const { answer } = await backend.query({ kind: "definitions", ...page, pattern }, consistency);
+      const { answer } = await backend.query(listDefinitions, { ...page, pattern }, consistency);
       return answer;
     }
-    const { answer } = await backend.query({ kind: "definition", prefix: pattern }, consistency);
+    const { answer } = await backend.query(readDefinition, { prefix: pattern }, consistency);
     const isOnPage = sortKey(pattern) > sortKey(after) && sortKey(pattern).startsWith(sortKey(start));
-    return { definitions: answer.kind === "definition" && isOnPage ? [answer.definition] : [], next: undefined };
+    return { definitions: !isAbsent(answer) && isOnPage ? [answer.definition] : [], next: undefined };
   };
   if (readablePrefixes === undefined) return read(wanted);
   const allowed = readablePrefixes.flatMap((one) => (wanted === undefined ? one : (intersect(one, wanted) ?? [])));

@@ -1,15 +1,18 @@
 import type { Consistency } from "../../../lib/administration.js";
 import { invariant } from "../../../lib/assert.js";
 import type { Definition } from "../../../sequence/public/definitions.js";
-import type {
-  CommandResult,
-  Found,
-  Query,
-  QueryAnswer,
-  QueryKind,
-  Refused,
-} from "../../../sequence/public/requests.js";
-import type { Backend, ProposeOptions } from "../backend.js";
+import {
+  type Absent,
+  type DefinitionPage,
+  type EventPage,
+  type EventSearch,
+  isAbsent,
+  listDefinitions,
+  type Query,
+  readEvents,
+} from "../../../sequence/public/queries.js";
+import type { CommandResult, Refused } from "../../../sequence/public/requests.js";
+import type { Backend, ProposeOptions, QueryResult } from "../backend.js";
 import { noSequence, refusalProblem } from "../schema/problem.js";
 
 export type ResultKind = Exclude<CommandResult, Refused>["kind"];
@@ -29,20 +32,21 @@ export function expectResult<Kind extends ResultKind>(
 }
 
 /** Runs a query about a sequence that has to exist. A missing sequence is a 404. */
-export async function queryExisting<Kind extends Exclude<QueryKind, "events">>(
+export async function queryExisting<Fields extends { readonly prefix?: string | undefined }, Answer>(
   backend: Pick<Backend, "query">,
-  query: Query<Kind> & { readonly prefix?: string | undefined },
+  query: Query<Fields, Answer>,
+  fields: NoInfer<Fields>,
   consistency: Consistency,
   options?: ProposeOptions,
-): Promise<Found<Kind>> {
-  const answer: QueryAnswer = (await backend.query<Kind>(query, consistency, options)).answer;
-  if (answer.kind === "absent") throw noSequence(query.prefix ?? "", answer);
-  return answer as Found<Kind>;
+): Promise<Exclude<Awaited<Answer>, Absent>> {
+  const { answer } = await backend.query(query, fields, consistency, options);
+  if (isAbsent(answer)) throw noSequence(fields.prefix ?? "", answer);
+  return answer as Exclude<Awaited<Answer>, Absent>;
 }
 
 /** Reads events from this node's state. The cursor must come from this node, so it can't be rejected as foreign. */
-export async function ownEvents(backend: Pick<Backend, "query">, query: Query<"events">): Promise<Found<"events">> {
-  const { answer } = await backend.query(query, "local");
+export async function ownEvents(backend: Pick<Backend, "query">, search: EventSearch): Promise<EventPage> {
+  const { answer } = await backend.query(readEvents, search, "local");
   invariant(answer.kind === "events", "a node must accept its own cursor");
   return answer;
 }
@@ -55,10 +59,14 @@ export async function* definitionsOf(
   pattern?: string,
   consistency: Consistency = "local",
 ): AsyncGenerator<Definition> {
+  const listing = { limit: PAGE_LIMIT, pattern };
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const query: Query<"definitions"> = { kind: "definitions", after, limit: PAGE_LIMIT, pattern };
-    const page: Found<"definitions"> = (await backend.query(query, consistency)).answer;
-    yield* page.definitions;
-    after = page.next;
+    const { answer }: QueryResult<DefinitionPage> = await backend.query(
+      listDefinitions,
+      { ...listing, after },
+      consistency,
+    );
+    yield* answer.definitions;
+    after = answer.next;
   }
 }

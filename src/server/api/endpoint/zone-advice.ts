@@ -1,4 +1,5 @@
 import { zoneAdvice } from "../../../sequence/public/advice.js";
+import { isAbsent, readDefinition } from "../../../sequence/public/queries.js";
 import type { Command, CommandResult, Draw, Refused } from "../../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { noticeOr } from "./after-commit.js";
@@ -29,8 +30,8 @@ async function explain(
   { prefix, documentDate }: Pick<Draw, "prefix" | "documentDate">,
   options?: ProposeOptions,
 ): Promise<Refused> {
-  const { answer } = await backend.query({ kind: "definition", prefix }, "local", options);
-  const definition = answer.kind === "absent" ? answer.copy : answer.definition;
+  const { answer } = await backend.query(readDefinition, { prefix }, "local", options);
+  const definition = isAbsent(answer) ? answer.copy : answer.definition;
   const advice = definition && zoneAdvice(definition, documentDate, Date.now() + backend.cluster().timeAheadMs);
   return advice ? { ...refusal, detail: advice } : refusal;
 }

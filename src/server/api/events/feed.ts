@@ -2,7 +2,7 @@ import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Consistency } from "../../../lib/administration.js";
 import { instantText } from "../../../lib/time.js";
-import type { ForeignCursor, Found, Query } from "../../../sequence/public/requests.js";
+import { type EventPage, type EventSearch, type ForeignCursor, readEvents } from "../../../sequence/public/queries.js";
 import { CallerLimit } from "../auth/caller-limit.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { invalidField } from "../schema/problem.js";
@@ -51,9 +51,9 @@ export class EventFeed {
    * @throws OperatingFailure if the caller has too many readers, or this node is cut off and would get no more events
    */
   async *follow<Written extends string | object>(
-    query: Query<"events">,
+    query: EventSearch,
     following: FollowOptions,
-    write: (page: Found<"events">) => Written,
+    write: (page: EventPage) => Written,
   ): AsyncGenerator<Written, void, undefined> {
     const freeSlot = this.#readers.take(following.callerKey);
     try {
@@ -74,9 +74,9 @@ export class EventFeed {
    * variables would hold each page in memory for as long as the client stalls.
    */
   #reader<Written>(
-    query: Query<"events">,
+    query: EventSearch,
     { quietMs, sendsProgress = false, signal, callerKey }: FollowOptions,
-    write: (page: Found<"events">) => Written,
+    write: (page: EventPage) => Written,
   ): () => Promise<Written | undefined> {
     const options = { isAborted: () => signal.aborted, callerKey };
     let { after } = query;
@@ -86,7 +86,7 @@ export class EventFeed {
     // fails on a node that is cut off from the leader, and the client moves to another node instead of waiting forever.
     let isDue = true;
     let opensStream = sendsProgress;
-    const isWorthSending = (page: Found<"events">, progressAt: number) => {
+    const isWorthSending = (page: EventPage, progressAt: number) => {
       if (page.records.length > 0) return true;
       return page.isMore ? sendsProgress && (isDue || performance.now() >= progressAt) : isDue;
     };
@@ -107,9 +107,9 @@ export class EventFeed {
     };
   }
 
-  async #read(query: Query<"events">, consistency: Consistency, options: ProposeOptions): Promise<Found<"events">> {
-    const checked: Query<"events"> = { ...query, isUpToDate: consistency === "linearizable" };
-    const { answer } = await this.#backend.query(checked, consistency, options);
+  async #read(query: EventSearch, consistency: Consistency, options: ProposeOptions): Promise<EventPage> {
+    const checked: EventSearch = { ...query, isUpToDate: consistency === "linearizable" };
+    const { answer } = await this.#backend.query(readEvents, checked, consistency, options);
     if (answer.kind === "foreignCursor") throw invalidField("after", expectedCursor(answer));
     return answer;
   }

@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Logger } from "pino";
 import { type Static, Type } from "typebox";
-import type { Found, Query } from "../../../sequence/public/requests.js";
+import type { EventPage, EventSearch } from "../../../sequence/public/queries.js";
 import { auditFilter, filterProperties } from "../audit/filter.js";
 import { eventJson, numberedRecordSchema } from "../audit/record-schema.js";
 import { callerKey } from "../auth/caller-key.js";
@@ -162,17 +162,17 @@ export function ticketEndpoint(tickets: EventTickets) {
   });
 }
 
-function eventsQuery(query: Static<typeof eventsRequest>, lastEventId: string | undefined): Query<"events"> {
+function eventsQuery(query: Static<typeof eventsRequest>, lastEventId: string | undefined): EventSearch {
   const { limit = PAGE_LIMIT_DEFAULT, expand = false, with_draw: withDraw = false, prefix } = query;
   const after = lastEventId ?? query.after ?? "";
-  const all = { kind: "events", after, limit, filter: auditFilter(query), expand, withDraw } as const;
+  const all = { after, limit, filter: auditFilter(query), expand, withDraw } as const;
   return prefix === undefined ? all : { ...all, prefix };
 }
 
 /** Responds with the first page that has events, or with an empty one when the wait is over. */
 async function respondWithPage(
   reply: FastifyReply,
-  pages: AsyncGenerator<Found<"events">, void, undefined>,
+  pages: AsyncGenerator<EventPage, void, undefined>,
   mayWait: boolean,
   backend: Backend,
 ) {

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import type { WatchRequest, WatchResponse } from "../../../generated/sequentialid/sequential_id.js";
-import type { Query } from "../../../sequence/public/requests.js";
+import type { EventSearch } from "../../../sequence/public/queries.js";
 import { auditFilter } from "../audit/filter.js";
 import { messageFilterProperties, toEventMessage } from "../audit/record-messages.js";
 import { requestReader } from "../endpoint/messages.js";
@@ -36,10 +36,9 @@ export function watchRpc(feed: EventFeed): StreamingRpcNamed<"watch"> {
 }
 
 /** @throws Problem VALIDATION_ERROR */
-function eventsQuery(request: WatchRequest): Query<"events"> {
+function eventsQuery(request: WatchRequest): EventSearch {
   const { after = "", prefix, expand, with_draw: withDraw, ...filter } = readRequest(request);
   const query = {
-    kind: "events",
     after,
     limit: PAGE_LIMIT_DEFAULT,
     filter: auditFilter(filter),

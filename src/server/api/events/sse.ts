@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { EventRecord, Found } from "../../../sequence/public/requests.js";
+import type { EventPage, EventRecord } from "../../../sequence/public/queries.js";
 import { eventJson } from "../audit/record-schema.js";
 import { BROWSER_HEADERS } from "../rest/hooks/cors.js";
 import { accepts } from "../rest/request-context.js";
@@ -28,7 +28,7 @@ export async function* eventStream(pages: AsyncIterable<string>): AsyncGenerator
  * ends with a bare id, so that the client also resumes after the events that its filters skipped. An empty page serves
  * as a keep-alive for proxies.
  */
-export function streamedPage({ records, next }: Found<"events">): string {
+export function streamedPage({ records, next }: EventPage): string {
   return `${records.map(formatEvent).join("")}id: ${next}\n\n`;
 }
 

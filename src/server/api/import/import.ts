@@ -4,6 +4,7 @@ import { OperatingFailure } from "../../../lib/errors.js";
 import { scopeKeyOf } from "../../../sequence/public/definitions.js";
 import { numberRenderer } from "../../../sequence/public/formats.js";
 import { ANY, tenantOf, withTenant } from "../../../sequence/public/names.js";
+import { findOtherText, isAbsent, listTenants, readDefinition, tryImport } from "../../../sequence/public/queries.js";
 import { countMissing } from "../../../sequence/public/reports.js";
 import {
   type CommandResult,
@@ -222,8 +223,8 @@ export const IMPORT_NUMBERS = defineEndpoint({
 
 /** A tenant's first import creates its sequence, from the version of the per-tenant definition that was read here. */
 async function definitionOrCopy(backend: Backend, prefix: string) {
-  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable");
-  if (answer.kind === "definition") return { definition: answer.definition };
+  const { answer } = await backend.query(readDefinition, { prefix }, "linearizable");
+  if (!isAbsent(answer)) return { definition: answer.definition };
   if (answer.copy === undefined) throw noSequence(prefix, answer);
   return { definition: answer.copy, sharedVersion: answer.sharedVersion };
 }
@@ -233,8 +234,8 @@ async function definitionOrCopy(backend: Backend, prefix: string) {
  * operators may still import for that tenant.
  */
 async function rejectSuspended(backend: Backend, tenant: string, options: ProposeOptions): Promise<void> {
-  const query = { kind: "tenants", search: "", after: "", limit: 1, patterns: [withTenant(tenant, ANY)] } as const;
-  const { tenants } = (await backend.query(query, "linearizable", options)).answer;
+  const query = { search: "", after: "", limit: 1, patterns: [withTenant(tenant, ANY)] } as const;
+  const { tenants } = (await backend.query(listTenants, query, "linearizable", options)).answer;
   if (tenants[0]?.suspended !== true) return;
   throw refusalProblem(refused("CONFLICT", "prefix", "tenantSuspended", { tenant }), (field) => field);
 }
@@ -257,8 +258,8 @@ async function requireSameTexts(
   commands: readonly Import[],
   options: ProposeOptions,
 ): Promise<void> {
-  const query = { kind: "otherText", prefix, commands: [...before, ...commands] } as const;
-  const { found } = await queryExisting(backend, query, "local", options);
+  const query = { prefix, commands: [...before, ...commands] } as const;
+  const found = await queryExisting(backend, findOtherText, query, "local", options);
   if (found === undefined) return;
   const { command, listed, other, differsIn } = found;
   const message = `${listed} and ${other} have the same counter, and ${prefix} can't contain both: ${REMEDIES[differsIn]}`;
@@ -342,8 +343,8 @@ async function dryRunImport(
   before: readonly Import[],
   commands: readonly Import[],
 ): Promise<readonly Imported[]> {
-  const query = { kind: "importDryRun", prefix, commands: [...before, ...commands] } as const;
-  const { results } = await queryExisting(backend, query, "linearizable");
+  const query = { prefix, commands: [...before, ...commands] } as const;
+  const results = await queryExisting(backend, tryImport, query, "linearizable");
   // Ignore the results for `before`. Earlier calls have checked those numbers, and here they lack their dates and
   // documents, so they might be rejected.
   return results

@@ -10,6 +10,7 @@ import {
   scopeValuesOf,
 } from "../../../sequence/public/definitions.js";
 import { isPattern } from "../../../sequence/public/names.js";
+import { listUnfinishedImports, previewNumbers, readDefinition } from "../../../sequence/public/queries.js";
 import { refused, type UnfinishedImport } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { noticeOr } from "../endpoint/after-commit.js";
@@ -62,8 +63,8 @@ export function unfinishedJson({ note, ...end }: UnfinishedImport): Static<typeo
 
 /** A sequence's unfinished imports, for the response to a call that has just read or changed it. */
 export async function unfinishedImportsOf(backend: Backend, prefix: string, period?: string) {
-  const query = { kind: "unfinishedImports", prefix, period, seriesMax: STATUS_SERIES_MAX } as const;
-  return (await backend.query(query, "local")).answer.imports;
+  const query = { prefix, period, seriesMax: STATUS_SERIES_MAX } as const;
+  return (await backend.query(listUnfinishedImports, query, "local")).answer.imports;
 }
 
 export const LIST_UNFINISHED_IMPORTS = defineEndpoint({
@@ -103,10 +104,10 @@ export const LIST_UNFINISHED_IMPORTS = defineEndpoint({
   },
   handler: async ({ prefix, period }, { backend, readOptions }) => {
     const isOne = prefix !== undefined && !isPattern(prefix);
-    if (isOne) await queryExisting(backend, { kind: "definition", prefix, orShared: true }, "linearizable");
+    if (isOne) await queryExisting(backend, readDefinition, { prefix, orShared: true }, "linearizable");
     const seriesMax = isOne ? Number.MAX_SAFE_INTEGER : PATTERN_SERIES_MAX;
-    const query = { kind: "unfinishedImports", prefix, period, seriesMax } as const;
-    const { imports, isMore } = (await backend.query(query, "linearizable", readOptions)).answer;
+    const query = { prefix, period, seriesMax } as const;
+    const { imports, isMore } = (await backend.query(listUnfinishedImports, query, "linearizable", readOptions)).answer;
     return { imports: imports.map(unfinishedJson), more: isMore };
   },
 });
@@ -141,9 +142,9 @@ export const GIVE_UP_IMPORT = defineEndpoint({
   },
   handler: async ({ prefix, last_full_number: given, reason }, { backend, propose, readOptions }) => {
     const fullNumber = given.normalize("NFC");
-    const { definition } = await queryExisting(backend, { kind: "definition", prefix }, "linearizable");
-    const query = { kind: "unfinishedImports", prefix, fullNumber, seriesMax: Number.MAX_SAFE_INTEGER } as const;
-    const { imports } = (await backend.query(query, "local", readOptions)).answer;
+    const { definition } = await queryExisting(backend, readDefinition, { prefix }, "linearizable");
+    const query = { prefix, fullNumber, seriesMax: Number.MAX_SAFE_INTEGER } as const;
+    const { imports } = (await backend.query(listUnfinishedImports, query, "local", readOptions)).answer;
     const end = imports.find(({ isSkipped }) => !isSkipped) ?? imports[0];
     if (end === undefined) {
       throw refusalProblem(refused("NOT_FOUND", "fullNumber", "noListEnd", { prefix, number: given }), fieldName);
@@ -177,7 +178,7 @@ async function nextNumberIn(backend: Backend, definition: Definition, { prefix, 
   // chronological series may reject the first day, and a future period's last day may be too far ahead.
   const ends = day === undefined ? [] : [periodEndDays(day, definition), periodStartDays(day, definition)];
   for (const date of [undefined, ...ends.map(civilFromDays)]) {
-    const preview = await queryExisting(backend, { kind: "preview", prefix, scope, count: 1, date }, "local");
+    const preview = await queryExisting(backend, previewNumbers, { prefix, scope, count: 1, date }, "local");
     if (preview.period === period && preview.refusal === undefined) return preview.fullNumbers[0];
   }
   return undefined;

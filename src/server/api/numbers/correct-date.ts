@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 import { formatCivilDate } from "../../../sequence/definition/civil-date.js";
 import { snakeCase } from "../../../sequence/public/names.js";
-import type { Found } from "../../../sequence/public/requests.js";
+import { findDocument, type TriedCorrection, tryCorrection } from "../../../sequence/public/queries.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectResult, queryExisting } from "../endpoint/results.js";
@@ -73,7 +73,7 @@ export const CORRECT_DATE = defineEndpoint({
     const command = { kind: "correctDate", ...number, counter, documentDate, reason } as const;
     // Try the command without applying it. That gives the result for a dry run, and the facts for the warnings.
     const trial = { ...command, provenance: requestProvenance({}, context.caller) };
-    const checked = await queryExisting(context.backend, { kind: "correction", prefix, command: trial }, "local");
+    const checked = await queryExisting(context.backend, tryCorrection, trial, "local");
     const fieldName = (field: string) =>
       field === "documentDate" || field === "prefix" ? snakeCase(field) : "full_number";
     const { oldDocumentDate, earlier } = isDryRun
@@ -91,7 +91,7 @@ export const CORRECT_DATE = defineEndpoint({
  * Warns about a new date that may be a mistake. `textOnDate` is how the number would read on that date, if it differs.
  * `passed` has the neighbouring numbers whose dates would now be out of order in a chronological sequence.
  */
-function describeWarnings(fullNumber: string, day: string, { textOnDate, passed }: Found<"correction">): string[] {
+function describeWarnings(fullNumber: string, day: string, { textOnDate, passed }: TriedCorrection): string[] {
   const order = passed.map((other) => {
     const date = formatCivilDate(other.date);
     const side = date < day ? "after the next" : "before the previous";
@@ -102,7 +102,7 @@ function describeWarnings(fullNumber: string, day: string, { textOnDate, passed 
 }
 
 async function numberOfDocument(prefix: string, documentRef: string, { backend, formatter }: EndpointContext) {
-  const { drawn } = await queryExisting(backend, { kind: "document", prefix, documentRef }, "linearizable");
+  const { drawn } = await queryExisting(backend, findDocument, { prefix, documentRef }, "linearizable");
   if (drawn === undefined) throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${prefix}`);
   if (drawn.count > 1)
     throw invalidField("document_ref", "a document with a single number; use full_number for a document with several");

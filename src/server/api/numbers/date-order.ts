@@ -1,6 +1,7 @@
 import { invariant } from "../../../lib/assert.js";
 import { daysFromCivil } from "../../../sequence/definition/civil-date.js";
 import { dateOf, dayText, periodOf, scopeKeyOf } from "../../../sequence/public/definitions.js";
+import { isAbsent, readDefinition } from "../../../sequence/public/queries.js";
 import type { Draw } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { invalidField, Problem } from "../schema/problem.js";
@@ -32,8 +33,8 @@ export class DateOrder {
   static async of(prefix: string, draws: readonly Draw[], context: EndpointContext): Promise<DateOrder> {
     if (draws.every(({ documentDate }) => documentDate === draws[0]?.documentDate)) return new DateOrder([]);
     const { backend, writeOptions } = context;
-    const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", writeOptions);
-    const definition = answer.kind === "absent" ? answer.copy : answer.definition;
+    const { answer } = await backend.query(readDefinition, { prefix }, "linearizable", writeOptions);
+    const definition = isAbsent(answer) ? answer.copy : answer.definition;
     if (!definition?.chronological) return new DateOrder([]);
     const now = Date.now() + backend.cluster().timeAheadMs;
     const latest = new Map<string, Place>();

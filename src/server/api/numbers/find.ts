@@ -3,7 +3,17 @@ import { type Static, Type } from "typebox";
 import { invariant } from "../../../lib/assert.js";
 import { instantText } from "../../../lib/time.js";
 import { isOneSequence, isPattern, isUuid, tenantOf } from "../../../sequence/public/names.js";
-import { documentOf, FOUND_MAX, type Found, type FoundNumber, type Query } from "../../../sequence/public/requests.js";
+import {
+  documentOf,
+  FOUND_MAX,
+  type FoundDocument,
+  type FoundNumber,
+  type FoundNumbers,
+  findDocument,
+  findNumber,
+  isAbsent,
+  searchCounter,
+} from "../../../sequence/public/queries.js";
 import { recordJson, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, defineRpc } from "../endpoint/endpoint.js";
@@ -116,6 +126,7 @@ export const FIND_NUMBERS = defineEndpoint({
   example: { response: foundNumberExample },
   handler: async (request, context) => {
     const { prefix, counter, full_number: fullNumber, document_ref: documentRef } = request;
+    const { backend, readOptions } = context;
     const withDraw = request.with_draw === true;
     const series = namedSeries(request);
     if (withDraw && documentRef !== undefined) throw invalidField("with_draw", "omitted when document_ref is set");
@@ -125,9 +136,15 @@ export const FIND_NUMBERS = defineEndpoint({
     if (counter !== undefined) {
       if ((fullNumber ?? documentRef) !== undefined)
         throw invalidField("counter", "omitted when full_number or document_ref is set");
-      return findByNumber(context, { kind: "counterSearch", counter, prefix, ...series }, withDraw);
+      const search = { counter, prefix, ...series, withReasons: true } as const;
+      const { answer } = await backend.query(searchCounter, search, "linearizable", readOptions);
+      return numbersJson(answer, { field: "counter", fullNumber: String(counter), prefix }, withDraw);
     }
-    if (fullNumber !== undefined) return findByNumber(context, { kind: "number", fullNumber, prefix }, withDraw);
+    if (fullNumber !== undefined) {
+      const search = { fullNumber, prefix, withReasons: true } as const;
+      const { answer } = await backend.query(findNumber, search, "linearizable", readOptions);
+      return numbersJson(answer, { field: "full_number", fullNumber, prefix }, withDraw);
+    }
     if (documentRef === undefined)
       throw invalidField("document_ref", "set if both full_number and counter are omitted");
     if (prefix === undefined) throw invalidField("prefix", "a sequence or a pattern when document_ref is set");
@@ -156,8 +173,8 @@ async function findInPattern(
   let listed = 0;
   for (const [index, { prefix }] of definitions.entries()) {
     if ((index + 1) % LOOKUPS_PER_TURN === 0) await turn();
-    const { answer } = await backend.query(documentQuery(prefix, documentRef), "local");
-    if (answer.kind !== "document" || answer.drawn === undefined) continue;
+    const { answer } = await backend.query(findDocument, { prefix, documentRef, withState: true }, "local");
+    if (isAbsent(answer) || answer.drawn === undefined) continue;
     listed += answer.drawn.count;
     sequences.push({ ...batchBody(formatter, answer.drawn, listed <= FULL_NUMBERS_MAX), ...stateFields(answer) });
   }
@@ -170,29 +187,23 @@ async function findByDocument(
   documentRef: string,
   prefix: string,
 ): Promise<Static<typeof documentResponse>> {
-  const found = await queryExisting(backend, documentQuery(prefix, documentRef), "linearizable");
+  const found = await queryExisting(backend, findDocument, { prefix, documentRef, withState: true }, "linearizable");
   const { drawn } = found;
   if (drawn === undefined) throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${prefix}`);
   return { ...batchBody(formatter, drawn, drawn.count <= FULL_NUMBERS_MAX), ...stateFields(found) };
 }
 
-function documentQuery(prefix: string, documentRef: string): Query<"document"> {
-  return { kind: "document", prefix, documentRef, withState: true };
-}
-
-function stateFields({ use }: Found<"document">) {
+function stateFields({ use }: FoundDocument) {
   invariant(use !== undefined, "a lookup that found a document's numbers must have their state");
   return { state: use.state, imported: use.isImported };
 }
 
-async function findByNumber(
-  { backend, readOptions }: EndpointContext,
-  query: Query<"number" | "counterSearch">,
+/** @throws Problem NOT_FOUND if the search found no number */
+function numbersJson(
+  answer: FoundNumbers,
+  { field, fullNumber, prefix }: { field: string; fullNumber: string; prefix: string | undefined },
   withDraw: boolean,
-): Promise<Static<typeof numberResponse>> {
-  const { prefix } = query;
-  const fullNumber = query.kind === "number" ? query.fullNumber : String(query.counter);
-  const { answer } = await backend.query({ ...query, withReasons: true }, "linearizable", readOptions);
+): Static<typeof numberResponse> {
   const { numbers, skipped } = answer;
   const truncated = numbers.length >= FOUND_MAX && !isOneSequence(prefix);
   const toJson = (found: FoundNumber) => ({
@@ -206,7 +217,6 @@ async function findByNumber(
   if (skipped !== undefined) {
     const why = skipped.changes.at(-1)?.reason;
     const message = `the number ${fullNumber} was never drawn from ${skipped.prefix}: it was skipped${why ? ` (${why})` : ""}`;
-    const field = query.kind === "number" ? "full_number" : "counter";
     throw new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a number that wasn't skipped", message }] });
   }
   const message = `the number ${fullNumber} was never drawn${prefix === undefined ? "" : ` from ${prefix}`}`;
@@ -257,8 +267,8 @@ export const FIND_DOCUMENT_RPC = defineRpc({
   access: "reader",
   request: { prefix: prefixField, document_ref: Type.String({ ...textField, minLength: 1 }) },
   handler: async ({ prefix, document_ref: documentRef }, { backend, formatter }) => {
-    const { answer } = await backend.query(documentQuery(prefix, documentRef), "linearizable");
-    if (answer.kind === "absent" || answer.drawn === undefined) return { found: false, numbers: undefined };
+    const { answer } = await backend.query(findDocument, { prefix, documentRef, withState: true }, "linearizable");
+    if (isAbsent(answer) || answer.drawn === undefined) return { found: false, numbers: undefined };
     return { found: true, numbers: { ...batchMessage(answer.drawn, formatter), ...stateFields(answer) } };
   },
 });

@@ -1,16 +1,15 @@
 import { isMissingId, isMissingName, missingValueProblem } from "../../../sequence/public/advice.js";
 import { scopeKeyOf, seriesFields } from "../../../sequence/public/definitions.js";
 import { ANY, tenantOf, withTenant } from "../../../sequence/public/names.js";
-import type {
-  Command,
-  Confirm,
-  Draw,
-  Query,
-  QueryAnswer,
-  QueryKind,
-  Refused,
-  Reserve,
-} from "../../../sequence/public/requests.js";
+import {
+  findDocument,
+  hasCounter,
+  isAbsent,
+  isKeyInUse,
+  type Query,
+  readDefinition,
+} from "../../../sequence/public/queries.js";
+import type { Command, Confirm, Draw, Refused, Reserve } from "../../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 
 // A program that prints a missing value sends the same text, such as "undefined", for every document or tenant. They
@@ -42,7 +41,8 @@ export async function placeholderRefusal(
   command: Numbering,
   options?: ProposeOptions,
 ): Promise<Refused | undefined> {
-  const read: Read = async (query) => (await backend.query(query, "linearizable", options)).answer;
+  const read: Read = (query, fields) =>
+    backend.query(query, fields, "linearizable", options).then(({ answer }) => answer);
   const id = missingId(command);
   if (id !== undefined && !(await isRetry(read, command))) {
     const problem = missingValueProblem(id.field, id.text);
@@ -58,7 +58,7 @@ export async function placeholderRefusal(
   );
 }
 
-type Read = <Kind extends QueryKind>(query: Query<Kind>) => Promise<QueryAnswer<Kind>>;
+type Read = <Fields, Answer>(query: Query<Fields, Answer>, fields: NoInfer<Fields>) => Promise<Awaited<Answer>>;
 
 function missingId(command: Numbering): { readonly field: string; readonly text: string } | undefined {
   const { prefix } = command;
@@ -72,25 +72,25 @@ function missingId(command: Numbering): { readonly field: string; readonly text:
 
 async function isRetry(read: Read, command: Numbering): Promise<boolean> {
   if (command.kind !== "reserve" && command.documentRef !== "") {
-    const found = await read({ kind: "document", prefix: command.prefix, documentRef: command.documentRef });
-    if (found.kind === "document" && found.drawn !== undefined) return true;
+    const found = await read(findDocument, { prefix: command.prefix, documentRef: command.documentRef });
+    if (!isAbsent(found) && found.drawn !== undefined) return true;
   }
   if (command.kind === "confirm" || !command.idempotencyKey) return false;
-  return (await read({ kind: "keyInUse", command })).isInUse;
+  return read(isKeyInUse, command);
 }
 
 /** The placeholder that would get its first counter. Scope fields that don't select the counter are only recorded. */
 async function newMissingName(read: Read, { prefix, scope }: Draw | Reserve) {
   const tenant = tenantOf(prefix);
-  if (isMissingName(tenant) && !(await read({ kind: "hasCounter", prefix: withTenant(tenant, ANY) })).hasCounter) {
+  if (isMissingName(tenant) && !(await read(hasCounter, { prefix: withTenant(tenant, ANY) }))) {
     return { field: "prefix", what: "tenant", text: tenant };
   }
-  const found = await read({ kind: "definition", prefix });
-  const what = (found.kind === "absent" ? found.copy : found.definition)?.scope ?? "global";
+  const found = await read(readDefinition, { prefix });
+  const what = (isAbsent(found) ? found.copy : found.definition)?.scope ?? "global";
   const [field] = seriesFields(what);
   if (field === undefined || !isMissingName(scope[field])) return undefined;
-  const { hasCounter } = await read({ kind: "hasCounter", prefix, scopeKey: scopeKeyOf(what, scope) });
-  return hasCounter ? undefined : { field, what, text: scope[field] };
+  const isInUse = await read(hasCounter, { prefix, scopeKey: scopeKeyOf(what, scope) });
+  return isInUse ? undefined : { field, what, text: scope[field] };
 }
 
 function refusal(field: string, detail: string): Refused {

@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 import { parseCivilDate } from "../../../sequence/definition/civil-date.js";
 import { localName, tenantOf } from "../../../sequence/public/names.js";
+import { isAbsent, previewNumbers, readDefinition } from "../../../sequence/public/queries.js";
 import { invalid, refused } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
@@ -49,10 +50,10 @@ export const PREVIEW_NUMBERS = defineEndpoint({
   },
   handler: async ({ prefix, count = COUNT_DEFAULT, document_date: day = "", ...scope }, { backend }) => {
     if (day !== "" && !isDay(day)) throw invalidField("document_date", DAY_EXPECTED);
-    const query = { kind: "preview", prefix, scope: requestScope(scope), count, date: parseCivilDate(day) } as const;
-    const { answer, areDrawsPaused } = await backend.query(query, "linearizable");
+    const query = { prefix, scope: requestScope(scope), count, date: parseCivilDate(day) } as const;
+    const { answer, areDrawsPaused } = await backend.query(previewNumbers, query, "linearizable");
     await checkTenant(backend, prefix);
-    if (answer.kind === "absent") throw noSequence(prefix, answer);
+    if (isAbsent(answer)) throw noSequence(prefix, answer);
     const { period } = answer;
     const { fullNumbers, refusal } = areDrawsPaused ? { fullNumbers: [], refusal: PAUSE } : answer;
     return { prefix, period, count: fullNumbers.length, full_numbers: [...fullNumbers], ...refusalFields(refusal) };
@@ -61,13 +62,13 @@ export const PREVIEW_NUMBERS = defineEndpoint({
 
 /** Rejects a preview with the same error that a draw would get because of `tenant_required`. @throws Problem */
 async function checkTenant(backend: Backend, prefix: string): Promise<void> {
-  const read = async (name: string) => (await backend.query({ kind: "definition", prefix: name }, "local")).answer;
+  const read = async (name: string) => (await backend.query(readDefinition, { prefix: name }, "local")).answer;
   // For acme:INV, `localName` is INV: the shared sequence that the tenant's copy is made from.
   const [shared, tenant] = [await read(localName(prefix)), tenantOf(prefix)];
-  if (shared.kind !== "definition" || !shared.definition.tenantRequired) return;
+  if (isAbsent(shared) || !shared.definition.tenantRequired) return;
   if (tenant === "") throw refusalProblem(invalid("prefix", "tenantMissing", { prefix }), String);
   const copy = await read(prefix);
-  if (copy.kind !== "absent") return;
+  if (!isAbsent(copy)) return;
   const id = copy.wasDeleted ? "tenantDeleted" : "tenantNotAdded";
   throw refusalProblem(refused("NOT_FOUND", "prefix", id, { prefix, tenant }), String);
 }

@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 import { instantText } from "../../../lib/time.js";
 import { snakeCase } from "../../../sequence/public/names.js";
+import { listRecords } from "../../../sequence/public/queries.js";
 import type { Reserved } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
@@ -115,8 +116,8 @@ export const RESERVE = defineEndpoint({
 async function originalExpiry({ prefix, messageId, time }: Reserved, context: EndpointContext): Promise<number> {
   const [index, ordinal] = messageId.split("-");
   const after = `${index}-${Number(ordinal) + 1}`;
-  const query = { kind: "audit", prefix, after, newestFirst: true, limit: 1, filter: {} } as const;
-  const [record] = (await queryExisting(context.backend, query, "local", { isBrief: true })).records;
+  const query = { prefix, after, newestFirst: true, limit: 1, filter: {} } as const;
+  const [record] = (await queryExisting(context.backend, listRecords, query, "local", { isBrief: true })).records;
   if (record?.messageId === messageId && record.limitMs !== undefined) return time + record.limitMs;
   throw new Problem("INTERNAL_ERROR", `the reservation ${prefix}~${messageId} exists, but its audit record is missing`);
 }

@@ -1,14 +1,17 @@
 import { civilFromDays } from "../../../sequence/definition/civil-date.js";
 import { localDate, periodOf, periodStartDays } from "../../../sequence/public/definitions.js";
 import { withPlainBlanks } from "../../../sequence/public/names.js";
-import { type AuditRecord, positionOf } from "../../../sequence/public/reports.js";
 import {
+  type Counter,
   type FoundNumber,
-  type NumberRef,
-  type Provenance,
-  type Query,
+  findCounter,
+  findNumber,
+  listRecords,
+  readDefinition,
   toNumberRef,
-} from "../../../sequence/public/requests.js";
+} from "../../../sequence/public/queries.js";
+import { type AuditRecord, positionOf } from "../../../sequence/public/reports.js";
+import type { NumberRef, Provenance } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { queryExisting } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
@@ -87,7 +90,7 @@ export function drawnSiteOf({ site, scopeKey }: FoundNumber) {
 async function requireReleasable(found: FoundNumber, backend: NumberReader): Promise<void> {
   const { owner, state, draw } = found;
   if (owner === undefined || state !== "issued") return;
-  const { definition } = await queryExisting(backend, { kind: "definition", prefix: draw.prefix }, "local");
+  const { definition } = await queryExisting(backend, readDefinition, { prefix: draw.prefix }, "local");
   if (definition.gapPolicy !== "reuse") return;
   const why = `belongs to ${owner.document}, and ${draw.prefix} would issue it again if it were released`;
   throw conflict(found, "counter", "a number that no document uses", `${why}: ${owner.insteadOfRelease}`);
@@ -109,8 +112,8 @@ async function findInDrawsSeries(given: NumberFields, backend: NumberReader): Pr
   if (!Number.isSafeInteger(index)) return current;
   // A message id is INDEX-ORDINAL. To read its record, list one record after the id that comes just before it.
   const after = ordinal > 0 ? `${index}-${ordinal - 1}` : `${Math.max(0, index - 1)}-${ORDINAL_MAX}`;
-  const query = { kind: "audit", prefix, after, limit: 1, filter: {} } as const;
-  const [record] = (await queryExisting(backend, query, "linearizable")).records;
+  const query = { prefix, after, limit: 1, filter: {} } as const;
+  const [record] = (await queryExisting(backend, listRecords, query, "linearizable")).records;
   if (record?.messageId !== messageId) return current;
   const inSeries = await findDraws({ ...given, period: record.period ?? "" }, backend, record.scopeKey ?? "");
   return inSeries.length > 0 ? inSeries : current;
@@ -127,12 +130,12 @@ function isBareCounter({ full_number: fullNumber, period = "" }: NumberFields): 
 async function findInPreviousPeriod(given: NumberFields, backend: NumberReader): Promise<FoundNumber | undefined> {
   const { prefix = "", counter = 0 } = given;
   if (!isBareCounter(given)) return undefined;
-  const { definition } = await queryExisting(backend, { kind: "definition", prefix }, "local");
+  const { definition } = await queryExisting(backend, readDefinition, { prefix }, "local");
   if (definition.resetRule === "never") return undefined;
   const today = localDate(Date.now() + backend.cluster().timeAheadMs, definition.zoneTransitions);
   const period = periodOf(civilFromDays(periodStartDays(today, definition) - 1), definition);
-  const query = { kind: "counter", prefix, counter, period, scope: requestScope(given), maxDraws: 1 } as const;
-  return (await queryExisting(backend, query, "local")).numbers.at(-1);
+  const query = { prefix, counter, period, scope: requestScope(given), maxDraws: 1 } as const;
+  return (await queryExisting(backend, findCounter, query, "local")).numbers.at(-1);
 }
 
 /**
@@ -147,19 +150,15 @@ async function findDraws(
 ): Promise<readonly FoundNumber[]> {
   const { prefix = "", counter, full_number: fullNumber, period = "", message_id: messageId = "" } = given;
   if (fullNumber !== undefined) {
-    const found = await queryExisting(
-      backend,
-      { kind: "number", prefix, fullNumber, maxDraws: DRAWS_MAX },
-      "linearizable",
-    );
+    const found = await queryExisting(backend, findNumber, { prefix, fullNumber, maxDraws: DRAWS_MAX }, "linearizable");
     // The text has the format of the sequence `wrongCheckOf`, but its check digits are wrong.
     if (found.wrongCheckOf !== undefined) throw wrongCheck(fullNumber, found.wrongCheckOf);
     return found.numbers;
   }
-  const read = async (query: Query<"counter">) => (await queryExisting(backend, query, "linearizable")).numbers;
+  const read = async (query: Counter) => (await queryExisting(backend, findCounter, query, "linearizable")).numbers;
   if (counter === undefined) throw invalidField("full_number", "set if counter is omitted");
   const series = { period, scope: requestScope(given), ...(scopeKey !== undefined && { scopeKey }) };
-  const query = { kind: "counter", prefix, counter, ...series } as const;
+  const query = { prefix, counter, ...series } as const;
   const latest = await read({ ...query, maxDraws: DRAWS_MAX });
   if ((latest.at(-1)?.draw.epoch ?? 0) === 0) return latest.at(-1)?.isCurrent ? latest : [];
   // The counter was restarted (epoch > 0), so the same value may belong to an old number and to a new one.

@@ -1,3 +1,4 @@
+import { findOtherDate } from "../../../sequence/public/queries.js";
 import type { CommandResult, Draw, Drawn } from "../../../sequence/public/requests.js";
 import type { Backend, DrawBackend, ProposeOptions } from "../backend.js";
 import { afterCommit } from "../endpoint/after-commit.js";
@@ -19,9 +20,9 @@ export interface DatedDraw extends Drawn {
 export function withRetryDates(backend: Backend): DrawBackend {
   const lookUp = async (drawn: Drawn, { batch, documentDate }: Draw, options?: ProposeOptions): Promise<DatedDraw> => {
     // Every date differs from "", so a single draw always gets its number's.
-    const query = { kind: "otherDate", drawn, documentDate: batch ? documentDate : "" } as const;
+    const query = { drawn, documentDate: batch ? documentDate : "" } as const;
     // A local read is enough: this node has applied the retry, and so also every date correction that came before it.
-    const { date } = (await backend.query(query, "local", options)).answer;
+    const { answer: date } = await backend.query(findOtherDate, query, "local", options);
     if (date === undefined) return drawn;
     const isOther = documentDate !== "" && date !== documentDate;
     return { ...drawn, ...(!batch && { currentDate: date }), ...(isOther && { otherDate: date }) };

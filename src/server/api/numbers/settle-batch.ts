@@ -1,5 +1,6 @@
 import { type Static, Type } from "typebox";
 import { propertiesOf } from "../../../lib/properties.js";
+import { readDefinition } from "../../../sequence/public/queries.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { type AuthoredRequest, requestProvenance } from "../schema/caller.js";
@@ -97,7 +98,7 @@ async function settleList(action: Action, request: ListRequest, context: Endpoin
   const { numbers } = request;
   const { backend, writeOptions } = context;
   // After one linearizable read, this node's own state has every number that was drawn before the call.
-  await backend.query({ kind: "definition", prefix: numbers[0]?.prefix ?? "" }, "linearizable", writeOptions);
+  await backend.query(readDefinition, { prefix: numbers[0]?.prefix ?? "" }, "linearizable", writeOptions);
   const runSlice = (start: number) =>
     settleSlice(action, { ...request, numbers: numbers.slice(start, start + NUMBERS_PER_SLICE) }, context);
   const list = { field: "numbers", length: numbers.length, done: ACTIONS[action].result, runSlice } as const;
@@ -113,7 +114,10 @@ async function settleSlice(
   const { backend, caller } = context;
   const { reason } = request;
   const numbers = reason === undefined ? request.numbers : request.numbers.map((number) => ({ ...number, reason }));
-  const local: NumberReader = { query: (query) => backend.query(query, "local"), cluster: () => backend.cluster() };
+  const local: NumberReader = {
+    query: (query, fields) => backend.query(query, fields, "local"),
+    cluster: () => backend.cluster(),
+  };
   const { find, findUnused } = numberFinder(action, local, requestProvenance(request, caller), context);
   const found = await Promise.all(numbers.map((number) => find(number).catch(asOutcome)));
   // One at a time, because importing an unused number changes the gap that the next one is in.

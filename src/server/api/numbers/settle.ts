@@ -5,6 +5,7 @@ import { formatCivilDate } from "../../../sequence/definition/civil-date.js";
 import { declaresUnused, scopeKeyOf } from "../../../sequence/public/definitions.js";
 import { placeReader } from "../../../sequence/public/formats.js";
 import { snakeCase } from "../../../sequence/public/names.js";
+import { isAbsent, listGaps, readDefinition } from "../../../sequence/public/queries.js";
 import type { CommandResult, Provenance } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, defineRpc } from "../endpoint/endpoint.js";
@@ -47,8 +48,8 @@ async function importUnused(
   // Such a gap was never drawn, and sequences with this profile have no periods. So a request with a message id or a
   // period isn't about one.
   if (period !== "" || messageId !== "") return false;
-  const { answer: known } = await backend.query({ kind: "definition", prefix }, "local");
-  if (known.kind !== "definition" || !declaresUnused(known.definition)) return false;
+  const { answer: known } = await backend.query(readDefinition, { prefix }, "local");
+  if (isAbsent(known) || !declaresUnused(known.definition)) return false;
   const { definition } = known;
   const read = placeReader(definition)(request.full_number ?? "");
   const counter = read?.counter ?? request.counter;
@@ -57,8 +58,8 @@ async function importUnused(
   const scopeKey = read?.place.scopeKey ?? scopeKeyOf(definition.scope, requestScope(request));
   const gapAt = async (epoch: number) => {
     const after = { prefix, position: { period, scopeKey, epoch, counter: counter - 1 } };
-    const query = { kind: "gaps", prefix, after, limit: 1, states: ["skipped"] } as const;
-    return (await queryExisting(backend, query, "linearizable", readOptions)).gaps[0];
+    const query = { prefix, after, limit: 1, states: ["skipped"] } as const;
+    return (await queryExisting(backend, listGaps, query, "linearizable", readOptions)).gaps[0];
   };
   // Only the current epoch accepts imports. A cursor past the last epoch returns the current epoch's first gap.
   // So the first lookup only finds out which epoch is current, and the second finds the gap at the counter.

@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 import { instantText } from "../../../lib/time.js";
+import { isAbsent, readStatus } from "../../../sequence/public/queries.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint, defineRpc, type Fields } from "../endpoint/endpoint.js";
 import { toMessage } from "../endpoint/messages.js";
@@ -80,10 +81,10 @@ export const GET_STATUS = defineEndpoint({
     }),
   }),
   example: { response: statusExample },
-  handler: async (fields, { backend }) => statusJson(await readStatus(backend, fields)),
+  handler: async (fields, { backend }) => statusJson(await queryStatus(backend, fields)),
 });
 
-function statusJson({ status, reading: result }: Awaited<ReturnType<typeof readStatus>>) {
+function statusJson({ status, reading: result }: Awaited<ReturnType<typeof queryStatus>>) {
   const { definition, unfinishedImports: unfinished = [] } = status;
   const { nextFullNumber, refusal } = nextDraw(status, result);
   return {
@@ -119,7 +120,7 @@ export const GET_STATUS_RPC = defineRpc({
   access: "reader",
   request,
   handler: async (fields, { backend }) => {
-    const read = await readStatus(backend, fields);
+    const read = await queryStatus(backend, fields);
     const status = toMessage(statusJson(read));
     return {
       ...status,
@@ -135,13 +136,13 @@ export const GET_STATUS_RPC = defineRpc({
   },
 });
 
-export async function readStatus(
+export async function queryStatus(
   backend: Backend,
   { prefix, consistency = "linearizable", or_shared: orShared, ...scope }: Fields<typeof routeRequest>,
 ) {
   const result = await backend.query(
+    readStatus,
     {
-      kind: "status",
       prefix,
       scope: requestScope(scope),
       importSeriesMax: STATUS_SERIES_MAX,
@@ -149,6 +150,6 @@ export async function readStatus(
     },
     consistency,
   );
-  if (result.answer.kind === "absent") throw noSequence(prefix, result.answer);
+  if (isAbsent(result.answer)) throw noSequence(prefix, result.answer);
   return { reading: result, status: result.answer };
 }

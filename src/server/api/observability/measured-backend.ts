@@ -1,16 +1,8 @@
 import type { Consistency } from "../../../lib/administration.js";
 import type { Definition } from "../../../sequence/public/definitions.js";
 import { tenantOf } from "../../../sequence/public/names.js";
-import type {
-  Command,
-  CommandResult,
-  Confirm,
-  Draw,
-  Drawn,
-  Query,
-  QueryKind,
-  Reset,
-} from "../../../sequence/public/requests.js";
+import { isAbsent, type Query, readDefinition } from "../../../sequence/public/queries.js";
+import type { Command, CommandResult, Confirm, Draw, Drawn, Reset } from "../../../sequence/public/requests.js";
 import type { Backend, ClusterView, ProposeOptions, QueryResult } from "../backend.js";
 import { type DrawMetrics, type DrawOutcome, statusOfFailure, statusOfRefusal } from "./draw-metrics.js";
 import { type DrawOrigins, drawOrigin } from "./draw-origins.js";
@@ -62,12 +54,13 @@ export class MeasuredBackend implements Backend {
     return result;
   }
 
-  query<Kind extends QueryKind>(
-    query: Query<Kind>,
+  query<Fields, Answer>(
+    query: Query<Fields, Answer>,
+    fields: NoInfer<Fields>,
     consistency: Consistency,
     options?: ProposeOptions,
-  ): Promise<QueryResult<Kind>> {
-    return this.#inner.query(query, consistency, options);
+  ): Promise<QueryResult<Awaited<Answer>>> {
+    return this.#inner.query(query, fields, consistency, options);
   }
 
   get isLeader(): boolean | undefined {
@@ -99,8 +92,8 @@ export class MeasuredBackend implements Backend {
    * the sequence up first. A failed lookup is ignored, since `onCopied` only logs warnings.
    */
   async #reset(command: Reset, options: ProposeOptions | undefined): Promise<CommandResult> {
-    const before = await this.query({ kind: "definition", prefix: command.prefix }, "local").catch(() => undefined);
-    const copy = before?.answer.kind === "absent" ? before.answer.copy : undefined;
+    const before = await this.query(readDefinition, { prefix: command.prefix }, "local").catch(() => undefined);
+    const copy = isAbsent(before?.answer) ? before.answer.copy : undefined;
     const result = await this.#inner.propose(command, options);
     if (result.kind === "reset" && copy !== undefined) this.#listeners.onCopied?.(copy);
     return result;

@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 import { dayText } from "../../../sequence/public/definitions.js";
+import { listClosings } from "../../../sequence/public/queries.js";
 import type { PeriodClosed } from "../../../sequence/public/requests.js";
 import { resolvePeriod } from "../audit/resolve-period.js";
 import type { Backend } from "../backend.js";
@@ -92,7 +93,7 @@ export const CLOSE_PERIOD = defineEndpoint({
 /** Whether a close changed nothing because all its days were already closed permanently. */
 async function isAllHard(backend: Backend, { prefix, firstDay, lastDay, changed }: PeriodClosed): Promise<boolean> {
   if (changed) return false;
-  const { closings } = await queryExisting(backend, { kind: "closings", prefix }, "local");
+  const closings = await queryExisting(backend, listClosings, { prefix }, "local");
   return closings.some(
     ({ mode, first, last }) => mode === "hard" && dayText(first) <= firstDay && dayText(last) >= lastDay,
   );

@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 import { dayText } from "../../../sequence/public/definitions.js";
+import { listClosings } from "../../../sequence/public/queries.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { prefixField } from "../schema/fields.js";
@@ -29,7 +30,7 @@ export const LIST_CLOSINGS = defineEndpoint({
     response: { prefix: "INV", closings: [{ first_day: "2026-01-01", last_day: "2026-11-30", mode: "hard" }] },
   },
   handler: async ({ prefix }, { backend }) => {
-    const { closings } = await queryExisting(backend, { kind: "closings", prefix }, "linearizable");
+    const closings = await queryExisting(backend, listClosings, { prefix }, "linearizable");
     const days = closings.map(({ first, last, mode }) => ({
       first_day: dayText(first),
       last_day: dayText(last),

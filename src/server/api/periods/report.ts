@@ -2,6 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { instantText } from "../../../lib/time.js";
 import { daysFromCivil } from "../../../sequence/definition/civil-date.js";
 import { dayText, localDate } from "../../../sequence/public/definitions.js";
+import { buildPeriodReport } from "../../../sequence/public/queries.js";
 import { sealParts } from "../../../sequence/public/reports.js";
 import { signedCheckpoints } from "../audit/checkpoints.js";
 import { resolvePeriod } from "../audit/resolve-period.js";
@@ -105,8 +106,8 @@ export const REPORT_PERIOD = defineEndpoint({
     );
     const { record = 0, time = new Date().toISOString() } = checkpoints[0] ?? {};
     const { definition, days, calendars } = await resolvePeriod(backend, prefix, period, shared);
-    const query = { kind: "periodReport", prefix, days, calendars, record, time: Date.parse(time), ...shared } as const;
-    const found = await queryExisting(backend, query, "local", readOptions);
+    const query = { prefix, days, calendars, record, time: Date.parse(time), ...shared } as const;
+    const found = await queryExisting(backend, buildPeriodReport, query, "local", readOptions);
     const report = {
       prefix,
       description: definition.description,

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { DRAWS_PAUSED } from "../../../lib/restore-rule.js";
-import type { NextRefusal } from "../../../sequence/public/requests.js";
+import type { NextRefusal } from "../../../sequence/public/queries.js";
 
 /** The fields by which a status or a preview says in advance that the next draw would be rejected, and why. */
 export const refusalProperties = {

@@ -1,6 +1,7 @@
 import { DrawsPaused, OperatingFailure, ResponseError } from "../../../lib/errors.js";
 import { localName, tenantOf } from "../../../sequence/public/names.js";
-import type { Absent, Refused } from "../../../sequence/public/requests.js";
+import type { Absent } from "../../../sequence/public/queries.js";
+import type { Refused } from "../../../sequence/public/requests.js";
 import type { Authorisation } from "../auth/api-keys.js";
 
 /**

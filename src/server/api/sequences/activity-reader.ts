@@ -1,5 +1,5 @@
+import { type AuditFilter, listRecords } from "../../../sequence/public/queries.js";
 import type { AuditRecord } from "../../../sequence/public/reports.js";
-import type { AuditFilter } from "../../../sequence/public/requests.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { Backend } from "../backend.js";
 import { ownEvents, queryExisting } from "../endpoint/results.js";
@@ -74,20 +74,19 @@ export class DrawActivity {
   async #readOlder(): Promise<void> {
     const from = this.#tally.beginsAt();
     const query = {
-      kind: "audit",
       newestFirst: true,
       after: this.#oldest,
       limit: PAGE,
       filter: { ...DRAWS, from },
     } as const;
-    const { records, next } = await queryExisting(this.#backend, query, "local");
+    const { records, next } = await queryExisting(this.#backend, listRecords, query, "local");
     this.#add(records);
     this.#oldest = next ?? this.#oldest;
     this.#countedSince = next === undefined ? 0 : (records.at(-1)?.time ?? this.#countedSince);
   }
 
   #events(after: string) {
-    return ownEvents(this.#backend, { kind: "events", after, limit: PAGE, filter: DRAWS });
+    return ownEvents(this.#backend, { after, limit: PAGE, filter: DRAWS });
   }
 
   #add(records: readonly AuditRecord[]): void {

@@ -10,13 +10,16 @@ import {
 } from "../../../sequence/public/definitions.js";
 import { snakeCase } from "../../../sequence/public/names.js";
 import {
-  type Configure,
   type ConfigureDryRun,
-  type Configured,
-  type Found,
+  isAbsent,
+  listRecords,
   MOVING_SETTINGS,
-  RESET_COUNTERS_FIELD,
-} from "../../../sequence/public/requests.js";
+  readDefinition,
+  readStatus,
+  type Status,
+  tryDefinitions,
+} from "../../../sequence/public/queries.js";
+import { type Configure, type Configured, RESET_COUNTERS_FIELD } from "../../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { noticeOr } from "../endpoint/after-commit.js";
 import type { EndpointContext } from "../endpoint/context.js";
@@ -77,9 +80,9 @@ const read = {
   example: { response: definitionExample },
   handler: async (request: Fields<typeof readRequest>, { backend, reply }: RestContext) => {
     const { prefix, consistency = "linearizable", version, or_shared: orShared } = request;
-    const query = { kind: "definition", prefix, version, ...(orShared && { orShared }) } as const;
-    const { answer } = await backend.query(query, consistency);
-    if (answer.kind === "absent") {
+    const query = { prefix, version, ...(orShared && { orShared }) } as const;
+    const { answer } = await backend.query(readDefinition, query, consistency);
+    if (isAbsent(answer)) {
       throw version === undefined
         ? noSequence(prefix, answer)
         : new Problem("NOT_FOUND", `${prefix} has no version ${version}`);
@@ -321,8 +324,8 @@ async function planAndPropose(
   const mayWarn = allowsOverlap || WARNED_SETTINGS.some((name) => change[name] !== undefined);
   const commands = [{ ...command, provenance: requestProvenance({}, context.caller) }];
   const plan = async () => {
-    const query = { kind: "dryRun", commands } as const;
-    const [planned] = (await context.backend.query(query, "linearizable", context.writeOptions)).answer.outcomes;
+    const { answer } = await context.backend.query(tryDefinitions, commands, "linearizable", context.writeOptions);
+    const [planned] = answer;
     return { planned, removed: planned ? await readProtections(planned, allowsOverlap, context) : [] };
   };
   for (let attempt = 1; ; attempt++) {
@@ -372,9 +375,9 @@ export async function repeatsNumbers(backend: Backend, { created, definition }: 
   const { prefix, version } = definition;
   // A new sequence continues the versions of a deleted one.
   if (!created || version === 1) return false;
-  const query = { kind: "audit", prefix, newestFirst: true, after: "", limit: RECORDS_SEARCHED, filter: {} } as const;
-  const { answer } = await backend.query(query, "local", { isBrief: true });
-  return answer.kind === "audit" && answer.records.some(({ kind, force }) => kind === "deleted" && force);
+  const query = { prefix, newestFirst: true, after: "", limit: RECORDS_SEARCHED, filter: {} } as const;
+  const { answer } = await backend.query(listRecords, query, "local", { isBrief: true });
+  return !isAbsent(answer) && answer.records.some(({ kind, force }) => kind === "deleted" && force);
 }
 
 export async function findDefinition(
@@ -382,8 +385,8 @@ export async function findDefinition(
   prefix: string,
   options?: ProposeOptions,
 ): Promise<Definition | undefined> {
-  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", options);
-  return answer.kind === "absent" ? undefined : answer.definition;
+  const { answer } = await backend.query(readDefinition, { prefix }, "linearizable", options);
+  return isAbsent(answer) ? undefined : answer.definition;
 }
 
 export function notCreated(prefix: string): Problem {
@@ -439,17 +442,13 @@ export async function startHint(
   if (created) return restartHint(definition);
   const isRepeated = planned?.before?.start === start;
   // This node has just applied the change, or caught up for its dry run.
-  const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
-  if (answer.kind !== "status" || answer.totalGenerated === 0) return isRepeated ? "" : restartHint(definition);
+  const { answer } = await backend.query(readStatus, { prefix, scope: EMPTY_SCOPE }, "local");
+  if (isAbsent(answer) || answer.totalGenerated === 0) return isRepeated ? "" : restartHint(definition);
   if (isRepeated && (definition.scope !== "global" || answer.currentCounter >= start)) return "";
   return continuationHint(definition, answer, planned?.nextNumbers[0]);
 }
 
-function continuationHint(
-  { prefix, start, scope, step }: Definition,
-  status: Found<"status">,
-  plannedNumber?: string,
-): string {
+function continuationHint({ prefix, start, scope, step }: Definition, status: Status, plannedNumber?: string): string {
   const { nextCounter = 0, refusal } = status;
   const nextFullNumber = plannedNumber ?? status.nextFullNumber ?? `number ${nextCounter}`;
   const hasOneCounter = scope === "global";

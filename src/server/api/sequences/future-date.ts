@@ -3,12 +3,11 @@
 
 import { OperatingFailure } from "../../../lib/errors.js";
 import { folioCommand } from "../../../lib/shell-word.js";
-import type { Command, CommandResult, Found, Query } from "../../../sequence/public/requests.js";
+import { type FutureDate, type FutureDateSearch, findFutureDate, isAbsent } from "../../../sequence/public/queries.js";
+import type { Command, CommandResult } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 
-type Blocker = Omit<Found<"futureDate">, "kind">;
-
-export function describeBlockingDate(prefix: string, { date, fullNumber, fixedLimit }: Blocker) {
+export function describeBlockingDate(prefix: string, { date, fullNumber, fixedLimit }: FutureDate) {
   if (fixedLimit !== undefined) return describeFixedLimit(prefix, fixedLimit);
   const correct = folioCommand("correct-date", [prefix, fullNumber ?? "NUMBER", "DATE"], '--reason "mistyped date"');
   const search = fullNumber === undefined ? "find the number in the audit trail, and " : "";
@@ -18,7 +17,7 @@ export function describeBlockingDate(prefix: string, { date, fullNumber, fixedLi
   };
 }
 
-function describeFixedLimit(prefix: string, { date, profile }: NonNullable<Blocker["fixedLimit"]>) {
+function describeFixedLimit(prefix: string, { date, profile }: NonNullable<FutureDate["fixedLimit"]>) {
   const off = folioCommand("config set", [prefix], `--no-chronological${profile && ' --profile ""'}`);
   const on = folioCommand("config set", [prefix], `--chronological${profile && ` --profile ${profile}`}`);
   return {
@@ -52,17 +51,17 @@ export class FutureDateAdvice {
       command.kind === "confirm"
         ? { reservation: command.reservation }
         : { scope: command.scope, documentDate: command.documentDate };
-    const query = { kind: "futureDate", prefix: command.prefix, ...series } as const;
+    const query = { prefix: command.prefix, ...series };
     const key = JSON.stringify(query);
     const advice = this.#pending.get(key) ?? this.#lookUp(query).finally(() => this.#pending.delete(key));
     this.#pending.set(key, advice);
     return advice.then((text) => ({ ...result, detail: result.detail + text }));
   }
 
-  async #lookUp(query: Query<"futureDate">): Promise<string> {
+  async #lookUp(query: FutureDateSearch): Promise<string> {
     try {
-      const { answer } = await this.#backend.query(query, "local");
-      if (answer.kind === "absent" || (answer.date ?? answer.fixedLimit) === undefined) return "";
+      const { answer } = await this.#backend.query(findFutureDate, query, "local");
+      if (isAbsent(answer) || (answer.date ?? answer.fixedLimit) === undefined) return "";
       const { problem, remedy } = describeBlockingDate(query.prefix, answer);
       return `; ${problem}; ${remedy}`;
     } catch (error) {

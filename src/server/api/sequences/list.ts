@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 import { EMPTY_SCOPE } from "../../../sequence/public/definitions.js";
+import { isAbsent, readStatus } from "../../../sequence/public/queries.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
@@ -76,9 +77,9 @@ export const LIST_SEQUENCES = defineEndpoint({
 
 /** A local read is enough: this node has just caught up to read the definitions. */
 async function shortStatus(backend: Backend, prefix: string) {
-  const { answer, ...reading } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
+  const { answer, ...reading } = await backend.query(readStatus, { prefix, scope: EMPTY_SCOPE }, "local");
   // Deleted meanwhile.
-  if (answer.kind === "absent") return {};
+  if (isAbsent(answer)) return {};
   const { totalGenerated } = answer;
   const { nextFullNumber, refusal } = nextDraw(answer, reading);
   return {

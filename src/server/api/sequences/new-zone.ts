@@ -1,4 +1,5 @@
 import { isFullZoneName, ZONE_EXPECTED } from "../../../sequence/public/advice.js";
+import { isAbsent, readDefinition } from "../../../sequence/public/queries.js";
 import type { Configure } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { invalidField, type Problem } from "../schema/problem.js";
@@ -13,8 +14,8 @@ export async function newZoneProblem(
   field: string,
 ): Promise<Problem | undefined> {
   if (timeZone === undefined || isFullZoneName(timeZone)) return undefined;
-  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable");
-  const definition = answer.kind === "absent" ? answer.copy : answer.definition;
+  const { answer } = await backend.query(readDefinition, { prefix }, "linearizable");
+  const definition = isAbsent(answer) ? answer.copy : answer.definition;
   const stored = definition?.timeZone ?? backend.cluster().timeZone;
   return stored.toUpperCase() === timeZone.toUpperCase() ? undefined : invalidField(field, ZONE_EXPECTED);
 }

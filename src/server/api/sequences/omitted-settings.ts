@@ -6,6 +6,7 @@ import {
   SITES_SEQUENCE,
 } from "../../../sequence/public/definitions.js";
 import { localName, tenantOf } from "../../../sequence/public/names.js";
+import { isAbsent, readDefinition, readStatus } from "../../../sequence/public/queries.js";
 import type { Configure } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { invalidFields, type Problem } from "../schema/problem.js";
@@ -47,8 +48,8 @@ export async function completeChange(
   if (stored === undefined) return withTenantDefault(change);
   // Apply rejects `per_tenant` on a tenant's own sequence, with a clearer message.
   if (stored.perTenant || !omitsTenantRequired(change) || tenantOf(prefix) !== "") return change;
-  const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
-  if (answer.kind === "absent" || answer.totalGenerated === 0) return withTenantDefault(change);
+  const { answer } = await backend.query(readStatus, { prefix, scope: EMPTY_SCOPE }, "local");
+  if (isAbsent(answer) || answer.totalGenerated === 0) return withTenantDefault(change);
   // The default would stop the callers that draw from it without a tenant.
   const reason = `${prefix} has issued numbers, so a change that turns on per_tenant must also set tenant_required`;
   const expected =
@@ -59,8 +60,8 @@ export async function completeChange(
 /** The settings that a tenant's new sequence starts from; undefined if no per-tenant definition has its name. */
 async function copyOfShared(backend: Backend, prefix: string): Promise<Definition | undefined> {
   if (tenantOf(prefix) === "") return undefined;
-  const { answer } = await backend.query({ kind: "definition", prefix }, "local");
-  return answer.kind === "absent" ? answer.copy : undefined;
+  const { answer } = await backend.query(readDefinition, { prefix }, "local");
+  return isAbsent(answer) ? answer.copy : undefined;
 }
 
 function choiceNeeded(field: string, reason: string, expected: string): Problem {

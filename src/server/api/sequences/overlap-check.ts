@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 import { changeDefinition, type Definition, type SharedNumber } from "../../../sequence/public/definitions.js";
+import { findSharedNumbers, isAbsent, listOverlaps, readDefinition } from "../../../sequence/public/queries.js";
 import { type Configure, type Configured, FORMAT_CHANGES_FIELD, isRefused } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
@@ -36,9 +37,9 @@ export async function proposeUnlessOverlap(
   const { prefix, change } = command;
   if (command.allowsOverlap === true) return propose(command, "configured", fieldName);
   for (let attempt = 1; ; attempt++) {
-    const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", writeOptions);
+    const { answer } = await backend.query(readDefinition, { prefix }, "linearizable", writeOptions);
     // The definition as it would be after the change. A tenant's new sequence starts from a copy of the shared one.
-    const next = changeDefinition(prefix, answer.kind === "absent" ? answer.copy : answer.definition, change, 0);
+    const next = changeDefinition(prefix, isAbsent(answer) ? answer.copy : answer.definition, change, 0);
     // An invalid definition skips the overlap check, because apply rejects it.
     const { messages, formatChanges } = await sharedNumbers(backend, isRefused(next) ? [] : [next], caller);
     const [message] = messages;
@@ -71,8 +72,8 @@ export async function sharedNumbers(
   caller: Caller,
   isOutsideOnly?: true,
 ) {
-  const query = { kind: "sharedNumbers", definitions, ...(isOutsideOnly && { isOutsideOnly }) } as const;
-  const { shared, formatChanges } = (await backend.query(query, "local")).answer;
+  const query = { definitions, ...(isOutsideOnly && { isOutsideOnly }) } as const;
+  const { shared, formatChanges } = (await backend.query(findSharedNumbers, query, "local")).answer;
   const overlaps = shared.map(
     (one) => one && (mayRead(caller, one.prefix) ? one : { ...one, prefix: "another sequence" }),
   );
@@ -111,8 +112,8 @@ export const LIST_OVERLAPS = defineEndpoint({
   }),
   example: { response: { overlaps: [{ prefixes: ["INV", "OLD"], full_number: "INV111111" }], complete: true } },
   handler: async ({ prefix: pattern }, { backend, caller, readOptions }) => {
-    const query = { kind: "overlaps", limit: OVERLAPS_MAX, pattern } as const;
-    const { overlaps, isComplete } = (await backend.query(query, "linearizable", readOptions)).answer;
+    const query = { limit: OVERLAPS_MAX, pattern } as const;
+    const { overlaps, isComplete } = (await backend.query(listOverlaps, query, "linearizable", readOptions)).answer;
     return {
       overlaps: overlaps.map(({ prefixes, fullNumber }) => ({
         prefixes: prefixes.filter((prefix) => mayRead(caller, prefix)),

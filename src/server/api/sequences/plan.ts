@@ -12,7 +12,8 @@ import {
   type SettingChange,
 } from "../../../sequence/public/definitions.js";
 import { localName, tenantOf } from "../../../sequence/public/names.js";
-import type { Configure, ConfigureDryRun } from "../../../sequence/public/requests.js";
+import { type ConfigureDryRun, isAbsent, readDefinition, tryDefinitions } from "../../../sequence/public/queries.js";
+import type { Configure } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { findTenants, newTenantProblem } from "../endpoint/new-tenant.js";
@@ -111,7 +112,7 @@ export const PLAN_SEQUENCES = defineEndpoint({
   handler: async (request, { backend, caller, shared }) => {
     const provenance = requestProvenance({}, caller);
     const { commands, problems } = await toCommands(backend, request.sequences, provenance, shared(ZoneCache));
-    const { outcomes } = (await backend.query({ kind: "dryRun", commands }, "linearizable")).answer;
+    const { answer: outcomes } = await backend.query(tryDefinitions, commands, "linearizable");
     const definitions = outcomes.flatMap(({ result }) => (result.kind === "refused" ? [] : [result.definition]));
     const conflicts = (await sharedNumbers(backend, definitions, caller)).messages.values();
     const zoneProblems = await Promise.all(commands.map((command) => newZoneProblem(backend, command, "time_zone")));
@@ -180,10 +181,10 @@ function changeCompleter(backend: Backend) {
     const changes = earlier.get(prefix) ?? [];
     earlier.set(prefix, [...changes, change]);
     if (!mayBeIncomplete(command)) return change;
-    const { answer } = await backend.query({ kind: "definition", prefix }, consistency);
+    const { answer } = await backend.query(readDefinition, { prefix }, consistency);
     // The first read has made this node catch up.
     consistency = "local";
-    const stored = answer.kind === "absent" ? undefined : answer.definition;
+    const stored = isAbsent(answer) ? undefined : answer.definition;
     // A plan may list a sequence more than once.
     const before: Definition | undefined =
       changes.length === 0 ? stored : Object.assign({}, stored ?? defaultDefinition(prefix, 0), ...changes);
@@ -196,8 +197,8 @@ async function newTenantProblems(backend: Backend, caller: Caller, outcomes: rea
   if (outcomes.every(({ prefix, before }) => before !== undefined || tenantOf(prefix) === "")) return [];
   const planned = new Map<string, Definition>();
   const isShared = async (prefix: string) => {
-    const { answer } = await backend.query({ kind: "definition", prefix }, "local");
-    return (planned.get(prefix) ?? (answer.kind === "absent" ? undefined : answer.definition))?.perTenant === true;
+    const { answer } = await backend.query(readDefinition, { prefix }, "local");
+    return (planned.get(prefix) ?? (isAbsent(answer) ? undefined : answer.definition))?.perTenant === true;
   };
   // Comparing an id only with those that resemble it keeps a long plan fast in a cluster with many tenants.
   const spellings = new Map<string, Set<string>>();

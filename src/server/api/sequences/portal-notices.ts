@@ -1,5 +1,6 @@
 import { portalOf, twinWarning } from "../../../sequence/public/advice.js";
 import type { Definition } from "../../../sequence/public/definitions.js";
+import { findPortalWarnings } from "../../../sequence/public/queries.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
 import type { Caller } from "../schema/caller.js";
@@ -18,9 +19,9 @@ export async function portalNotices(
 ): Promise<(prefix: string) => string> {
   const notices = new Map<string, string>();
   if (!definitions.some(portalOf)) return () => "";
-  const { answer } = await backend.query({ kind: "portalWarnings", definitions }, "local", options);
+  const { answer } = await backend.query(findPortalWarnings, definitions, "local", options);
   for (const [index, definition] of definitions.entries()) {
-    const { ofItself = [], twin } = answer.warnings[index] ?? {};
+    const { ofItself = [], twin } = answer[index] ?? {};
     const visible = twin && (mayRead(caller, twin.prefix) ? twin : { ...twin, prefix: "another sequence" });
     const warnings = visible === undefined ? ofItself : [...ofItself, twinWarning(definition, visible)];
     notices.set(definition.prefix, warnings.join("; "));

@@ -11,7 +11,7 @@ import {
   ungrantedParts,
 } from "../../../sequence/public/definitions.js";
 import { lettersOf, readNumber, shownCounter } from "../../../sequence/public/formats.js";
-import type { ConfigureDryRun } from "../../../sequence/public/requests.js";
+import { type ConfigureDryRun, isAbsent, readStatus } from "../../../sequence/public/queries.js";
 import type { Backend } from "../backend.js";
 import type { Caller } from "../schema/caller.js";
 import { describeOverlap, sharedNumbers } from "./overlap-check.js";
@@ -58,9 +58,9 @@ export async function outsideOverlaps(backend: Backend, definitions: readonly De
   );
 }
 
-async function readStatus(backend: Backend, { prefix }: Definition) {
-  const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
-  return answer.kind === "status" ? answer : undefined;
+async function statusOf(backend: Backend, { prefix }: Definition) {
+  const { answer } = await backend.query(readStatus, { prefix, scope: EMPTY_SCOPE }, "local");
+  return isAbsent(answer) ? undefined : answer;
 }
 
 /**
@@ -76,7 +76,7 @@ async function loweredStart(backend: Backend, before: Definition, after: Definit
   const next = readNumber(after, nextNumber)?.counter ?? after.start;
   if (next >= before.start) return "";
   if (after.scope !== "global") return warning(`a ${after.scope.replace("_", " ")} without a counter`);
-  const status = identityText(before) === identityText(after) ? await readStatus(backend, before) : undefined;
+  const status = identityText(before) === identityText(after) ? await statusOf(backend, before) : undefined;
   const counter = status?.currentCounter ?? before.start - before.step;
   // A counter that exists and never restarts doesn't depend on `start`.
   const isIndependent = after.resetRule === "never" && counter !== before.start - before.step;
@@ -99,7 +99,7 @@ function liftedRanges(before: Definition, after: Definition): string {
 export async function droppedRanges(backend: Backend, before: Definition, after: Definition): Promise<string> {
   // Read the counter only if the change removes granted numbers at all. The counter -1 treats them all as unused.
   if (droppedRangeWarning(after, before, -1) === "") return "";
-  const status = await readStatus(backend, after);
+  const status = await statusOf(backend, after);
   // Before the first draw, the status reports the counter as just below the new first range. That would make removed
   // lower ranges look used up, so use -1.
   return droppedRangeWarning(after, before, status?.totalGenerated ? status.currentCounter : -1);

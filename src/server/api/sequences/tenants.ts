@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 import { tenantFindings } from "../../../sequence/public/advice.js";
 import { ANY, withTenant } from "../../../sequence/public/names.js";
+import { isAbsent, listTenants, readDefinition } from "../../../sequence/public/queries.js";
 import { restartRefusal } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
@@ -47,8 +48,8 @@ const LIST_TENANTS = defineEndpoint({
   example: { response: { tenants: [{ tenant: "acme", suspended: false, sequences: 2 }], next: null } },
   handler: async ({ search = "", after = "", limit = PAGE_LIMIT_DEFAULT }, { backend, caller, readOptions }) => {
     const patterns = caller.readablePrefixes ?? [withTenant(ANY, ANY)];
-    const query = { kind: "tenants", search, after, limit, patterns } as const;
-    const { tenants, next = null } = (await backend.query(query, "linearizable", readOptions)).answer;
+    const query = { search, after, limit, patterns } as const;
+    const { tenants, next = null } = (await backend.query(listTenants, query, "linearizable", readOptions)).answer;
     return { tenants, next };
   },
 });
@@ -128,10 +129,9 @@ async function copiesOf(backend: Backend, tenant: string, mayRestart: boolean) {
   for await (const { prefix: name, perTenant } of definitionsOf(backend, ANY, "linearizable")) {
     if (!perTenant) continue;
     const prefix = withTenant(tenant, name);
-    const { answer } = await backend.query({ kind: "definition", prefix }, "local");
-    if (answer.kind === "absent" && answer.wasDeleted && !mayRestart)
-      throw refusalProblem(restartRefusal(prefix), fieldName);
-    (answer.kind === "absent" ? missing : existing).push(prefix);
+    const { answer } = await backend.query(readDefinition, { prefix }, "local");
+    if (isAbsent(answer) && answer.wasDeleted && !mayRestart) throw refusalProblem(restartRefusal(prefix), fieldName);
+    (isAbsent(answer) ? missing : existing).push(prefix);
   }
   return { existing, missing };
 }

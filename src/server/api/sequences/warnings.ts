@@ -3,7 +3,7 @@ import { folioCommand, shellWord } from "../../../lib/shell-word.js";
 import { instantText } from "../../../lib/time.js";
 import type { FutureDateLimit, Limit, RangeLimit, ValidityLimit } from "../../../sequence/public/advice.js";
 import { lastWithDigits, lettersOf, referenceLimit, writeLetters } from "../../../sequence/public/formats.js";
-import type { Found } from "../../../sequence/public/requests.js";
+import { type FutureDate, findFutureDate, isAbsent, listUpcomingLimits } from "../../../sequence/public/queries.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
 import { nullable } from "../schema/responses.js";
@@ -62,11 +62,11 @@ export const LIST_WARNINGS = defineEndpoint({
     },
   },
   handler: async (_fields, { backend, caller, readOptions }) => {
-    const { answer } = await backend.query({ kind: "upcomingLimits" }, "linearizable", readOptions);
+    const { answer } = await backend.query(listUpcomingLimits, {}, "linearizable", readOptions);
     const { near, isComplete, time } = answer;
     const lookUp = async ({ definition: { prefix }, scopeKey }: FutureDateLimit) => {
-      const { answer: found } = await backend.query({ kind: "futureDate", prefix, scopeKey }, "local", readOptions);
-      return found.kind === "absent" ? undefined : found;
+      const { answer: found } = await backend.query(findFutureDate, { prefix, scopeKey }, "local", readOptions);
+      return isAbsent(found) ? undefined : found;
     };
     const visible = near.filter(({ definition }) => mayRead(caller, definition.prefix));
     const warnings = visible.map(async (stop, index) =>
@@ -82,10 +82,7 @@ export const LIST_WARNINGS = defineEndpoint({
   },
 });
 
-function futureDateWarning(
-  { kind, definition: { prefix }, scopeKey, date }: FutureDateLimit,
-  found?: Found<"futureDate">,
-) {
+function futureDateWarning({ kind, definition: { prefix }, scopeKey, date }: FutureDateLimit, found?: FutureDate) {
   const texts = describeBlockingDate(prefix, { ...found, date });
   return { prefix, kind, scope_key: scopeKey, remaining: null, last_valid_day: null, ...texts };
 }

@@ -1,4 +1,5 @@
 import { readNumber } from "../../../sequence/public/formats.js";
+import { tryDefinitions } from "../../../sequence/public/queries.js";
 import { noticeOr } from "../endpoint/after-commit.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { requestProvenance } from "../schema/caller.js";
@@ -22,8 +23,7 @@ export async function offerYearlyRule(error: unknown, move: Move, context: Endpo
 async function wouldRestart({ prefix, newValue }: Move, { backend, caller, writeOptions }: EndpointContext) {
   const provenance = requestProvenance({}, caller);
   const command = { kind: "configure", provenance, prefix, change: { resetRule: "yearly" }, ifAbsent: false } as const;
-  const query = { kind: "dryRun", commands: [command] } as const;
-  const [outcome] = (await backend.query(query, "local", writeOptions)).answer.outcomes;
+  const [outcome] = (await backend.query(tryDefinitions, [command], "local", writeOptions)).answer;
   const next = outcome?.nextNumbers[0];
   if (outcome?.before?.resetRule !== "never" || outcome.result.kind === "refused" || next === undefined) return false;
   const { definition } = outcome.result;

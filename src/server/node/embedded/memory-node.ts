@@ -1,6 +1,7 @@
 import { MemoryReplica } from "../../../raft/offline.js";
 import { encodeCommand, SEQUENCE_MACHINE_ID, SequenceQueries } from "../../../sequence/public/host.js";
-import type { Command, CommandResult, Query, QueryKind } from "../../../sequence/public/requests.js";
+import type { Query } from "../../../sequence/public/queries.js";
+import type { Command, CommandResult } from "../../../sequence/public/requests.js";
 import type { Backend, ClusterView, QueryResult } from "../../api/backend.js";
 import { hasPlaceholder, placeholderRefusal } from "../../api/numbers/placeholders.js";
 import { mountMachines } from "../../recovery/state-machines.js";
@@ -36,8 +37,11 @@ export class MemoryNode implements Backend {
     return this.#memory.apply({ machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) }) as CommandResult;
   }
 
-  async query<Kind extends QueryKind>(query: Query<Kind>): Promise<QueryResult<Kind>> {
-    const answer = await this.#queries.run(query, this.#now(), this.#memory.level);
+  async query<Fields, Answer>(
+    query: Query<Fields, Answer>,
+    fields: NoInfer<Fields>,
+  ): Promise<QueryResult<Awaited<Answer>>> {
+    const answer = await this.#queries.run(query, fields, this.#now(), this.#memory.level);
     const { appliedIndex } = this.#memory;
     return { answer, servedBy: ID, leaderId: ID, appliedIndex, lag: 0, clusterHealthy: true };
   }

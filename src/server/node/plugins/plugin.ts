@@ -3,7 +3,7 @@ import type { Registry } from "prom-client";
 import type { SenderCheck } from "../../../lib/sender.js";
 import type { Replica, ReplicaHost } from "../../../raft/host.js";
 import type { Machine, StateStore } from "../../../raft/machine.js";
-import type { DocumentOwner } from "../../../sequence/public/requests.js";
+import type { DocumentOwner } from "../../../sequence/public/queries.js";
 import type { ApiKeys } from "../../api/auth/api-keys.js";
 import type { SecurityWarning } from "../../api/backend.js";
 import type { PluginProtocol, PluginService } from "../../api/grpc/service-definitions.js";

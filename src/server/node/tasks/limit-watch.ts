@@ -1,6 +1,6 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
-import type { Found } from "../../../sequence/public/requests.js";
+import { listUpcomingLimits, type UpcomingLimits } from "../../../sequence/public/queries.js";
 import type { Backend } from "../../api/backend.js";
 import type { RangeMetrics } from "../telemetry/metrics/ranges.js";
 
@@ -57,9 +57,9 @@ function restAfter(scanMs: number): number {
 }
 
 /** A query may return before it has scanned all sequences (`isScanning`), so this asks until the scan is complete. */
-async function finishScan(backend: Pick<Backend, "query">, signal: AbortSignal): Promise<Found<"upcomingLimits">> {
+async function finishScan(backend: Pick<Backend, "query">, signal: AbortSignal): Promise<UpcomingLimits> {
   for (;;) {
-    const { answer } = await backend.query({ kind: "upcomingLimits" }, "local");
+    const { answer } = await backend.query(listUpcomingLimits, {}, "local");
     if (!answer.isScanning || signal.aborted) return answer;
   }
 }

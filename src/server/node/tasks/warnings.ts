@@ -14,7 +14,8 @@ import {
 } from "../../../sequence/public/advice.js";
 import { type Definition, scopeKeyOf } from "../../../sequence/public/definitions.js";
 import { ANY, tenantOf, withTenant } from "../../../sequence/public/names.js";
-import type { Drawn, Found, Query, SeriesRef } from "../../../sequence/public/requests.js";
+import { listScopeSpellings, listTenants, type TenantPage } from "../../../sequence/public/queries.js";
+import type { Drawn, SeriesRef } from "../../../sequence/public/requests.js";
 import type { Backend } from "../../api/backend.js";
 import { remainingCount } from "../../api/endpoint/number-formatter.js";
 import { definitionsOf } from "../../api/endpoint/results.js";
@@ -133,15 +134,10 @@ export function watchTenants(backend: Pick<Backend, "query">, logger: Logger) {
     const spellings = new Set(ids.map((id) => id.toLowerCase()));
     const alike: string[] = [];
     let read = 0;
+    const everyTenant = { limit: 1000, search: "", patterns: [withTenant(ANY, ANY)] };
     for (let after: string | undefined = ""; after !== undefined; ) {
-      const query: Query<"tenants"> = {
-        kind: "tenants",
-        after,
-        limit: 1000,
-        search: "",
-        patterns: [withTenant(ANY, ANY)],
-      };
-      const { tenants, next }: Found<"tenants"> = (await backend.query(query, "local")).answer;
+      const { tenants, next }: TenantPage = (await backend.query(listTenants, { ...everyTenant, after }, "local"))
+        .answer;
       alike.push(...tenants.map(({ tenant }) => tenant).filter((id) => spellings.has(id.toLowerCase())));
       read += tenants.length;
       after = next;
@@ -172,7 +168,7 @@ function watchScopes(backend: Pick<Backend, "query">, logger: Logger): (drawn: D
     let read = 0;
     for (const prefix of new Set(suspects.map((one) => one.prefix))) {
       const like = suspects.filter((one) => one.prefix === prefix).map(({ scopeKey }) => scopeKey);
-      const { scopeKeys, rowsRead } = (await backend.query({ kind: "scopeSpellings", prefix, like }, "local")).answer;
+      const { scopeKeys, rowsRead } = (await backend.query(listScopeSpellings, { prefix, like }, "local")).answer;
       for (const warning of scopeTypos(prefix, scopeKeys)) logger.warn({ prefix }, warning);
       read += rowsRead;
     }

@@ -1,3 +1,4 @@
+import { hasCounter, isKeyInUse, listScopeSpellings } from "../../../../src/sequence/public/queries.js";
 import { type Books, insist, type Sequence, same } from "./books.js";
 import { NO_SCOPE } from "./formats.js";
 import { type Folio, read } from "./reader.js";
@@ -11,11 +12,11 @@ function scopeKeysOf({ series }: Sequence): readonly string[] {
 export async function judgeHasCounter(_books: Books, folio: Folio, sequence: Sequence): Promise<void> {
   const { prefix } = sequence;
   const used = scopeKeysOf(sequence);
-  const any = await read(folio, { kind: "hasCounter", prefix });
-  same(`whether ${prefix} has a counter`, any.hasCounter, used.length > 0);
+  const any = await read(folio, hasCounter, { prefix });
+  same(`whether ${prefix} has a counter`, any, used.length > 0);
   for (const scopeKey of [...used, "site=unused"]) {
-    const { hasCounter } = await read(folio, { kind: "hasCounter", prefix, scopeKey });
-    same(`whether ${prefix} has a counter for ${scopeKey}`, hasCounter, used.includes(scopeKey));
+    const found = await read(folio, hasCounter, { prefix, scopeKey });
+    same(`whether ${prefix} has a counter for ${scopeKey}`, found, used.includes(scopeKey));
   }
 }
 
@@ -23,7 +24,7 @@ export async function judgeScopeSpellings(_books: Books, folio: Folio, sequence:
   const { prefix } = sequence;
   const used = scopeKeysOf(sequence);
   for (const key of used) {
-    const { scopeKeys } = await read(folio, { kind: "scopeSpellings", prefix, like: [key.toLowerCase()] });
+    const { scopeKeys } = await read(folio, listScopeSpellings, { prefix, like: [key.toLowerCase()] });
     const expected = used.filter((other) => other.toLowerCase() === key.toLowerCase());
     same(`the spellings of ${key} in ${prefix}`, [...scopeKeys].sort(), expected.sort());
   }
@@ -35,7 +36,7 @@ export async function judgeKeysInUse(books: Books, folio: Folio): Promise<void> 
     const provenance = { principal, clientId: "", generatedBy: "", correlationId: "", requestId: "" };
     const request = { count: 1, batch: false, contiguous: false, scope: NO_SCOPE, documentDate: "", documentRef: "" };
     const command = { kind: "draw", provenance, prefix, idempotencyKey, ...request } as const;
-    return (await read(folio, { kind: "keyInUse", command })).isInUse;
+    return read(folio, isKeyInUse, command);
   };
   for (const [name, uses] of books.keys) {
     const [principal = "", prefix = "", key = "", ...rest] = name.split(" ");

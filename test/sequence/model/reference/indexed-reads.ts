@@ -1,9 +1,15 @@
 /** A read that uses an index, or skips part of the history, gives the same answer as a plain scan. */
+
 import type { AuditRecord } from "../../../../src/sequence/audit-trail.js";
-import type { Found } from "../../../../src/sequence/query.js";
-import type { AuditFilter } from "../../../../src/sequence/query-types/audit.js";
+import {
+  type AuditFilter,
+  findPeriod,
+  findPeriodEntries,
+  listRecords,
+  type RecordPage,
+} from "../../../../src/sequence/public/queries.js";
 import { type Books, insist, type Sequence, same } from "./books.js";
-import { type Folio, listGaps, read, sample } from "./reader.js";
+import { allGaps, type Folio, read, sample } from "./reader.js";
 
 const EVERY_ENTRY = [{ first: 1, last: Number.MAX_SAFE_INTEGER }];
 const idsOf = (records: readonly AuditRecord[]) => records.map(({ messageId }) => messageId);
@@ -11,7 +17,7 @@ const idsOf = (records: readonly AuditRecord[]) => records.map(({ messageId }) =
 async function trail(folio: Folio, prefix: string, filter: AuditFilter): Promise<AuditRecord[]> {
   const records: AuditRecord[] = [];
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const page: Found<"audit"> = await read(folio, { kind: "audit", prefix, after, limit: 20, filter });
+    const page: RecordPage = await read(folio, listRecords, { prefix, after, limit: 20, filter });
     records.push(...page.records);
     after = page.next;
   }
@@ -32,12 +38,12 @@ async function comparePeriods(folio: Folio, prefix: string, all: readonly AuditR
   const corrected = all.filter(({ kind }) => kind === "dateCorrected");
   const months = new Set(all.filter(({ ranges }) => ranges?.length).map((record) => dayOf(record).slice(0, 7)));
   for (const period of [...sample([...months], 3), ...sample(corrected, 1).map(dayOf)]) {
-    const { days } = await read(folio, { kind: "period", prefix, period });
+    const { days } = await read(folio, findPeriod, { prefix, period });
     insist(days !== undefined, `${period} isn't a period`);
     const corrections = corrected.filter((record) => dayOf(record).startsWith(period));
-    const found = await read(folio, { kind: "periodEntries", prefix, days, withMoved: true });
+    const found = await read(folio, findPeriodEntries, { prefix, days, withMoved: true });
     same(`corrections into ${period}`, idsOf(found.corrections), idsOf(corrections));
-    const scanned = await folio.period(prefix, period, { kind: "periodEntries", entries: EVERY_ENTRY, corrections });
+    const scanned = await folio.period(prefix, period, { entries: EVERY_ENTRY, corrections });
     same(`summary and export of ${period}`, await folio.period(prefix, period), scanned);
   }
 }
@@ -45,7 +51,7 @@ async function comparePeriods(folio: Folio, prefix: string, all: readonly AuditR
 async function compareUnconfirmed(folio: Folio, prefix: string): Promise<void> {
   const list = async (selected: string, since: number) => {
     const unconfirmed = { since, before: Number.MAX_SAFE_INTEGER };
-    const gaps = await listGaps(folio, { prefix: selected, states: [], unconfirmed });
+    const gaps = await allGaps(folio, { prefix: selected, states: [], unconfirmed });
     return gaps
       .filter((gap) => gap.prefix === prefix)
       .map(({ numbers, draw }) => ({ ...numbers, id: draw?.messageId, time: draw?.time ?? 0 }));

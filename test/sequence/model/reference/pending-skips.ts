@@ -1,3 +1,4 @@
+import { listPendingSkips } from "../../../../src/sequence/public/queries.js";
 import { type Books, findSeries, hasHardClose, insist, same } from "./books.js";
 import { activeSkipPoints, findTarget, owedDistance, type Target } from "./numbers.js";
 import { HQ } from "./predictions.js";
@@ -9,7 +10,7 @@ import { type Folio, read } from "./reader.js";
  * series of the current period must be listed.
  */
 export async function judgePendingSkips(books: Books, folio: Folio): Promise<void> {
-  const { isSkipping, counters } = await read(folio, { kind: "pendingSkips" });
+  const { isSkipping, counters } = await read(folio, listPendingSkips, {});
   same("whether the cluster skips", isSkipping, books.skips.length > 0);
   const today = (prefix: string) => findTarget(books, { prefix, scope: HQ, documentDate: "" });
   const isPending = (target: Target) =>

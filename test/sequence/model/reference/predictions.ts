@@ -3,7 +3,13 @@
  */
 
 import type { ScopeValues } from "../../../../src/sequence/command.js";
-import type { NextRefusal } from "../../../../src/sequence/query-types/sequences.js";
+import {
+  findFutureDate,
+  listUpcomingLimits,
+  type NextRefusal,
+  previewNumbers,
+  readStatus,
+} from "../../../../src/sequence/public/queries.js";
 import { type Books, insist, type Sequence, same } from "./books.js";
 import { daysBetween } from "./calendar.js";
 import { latestDate } from "./date-order.js";
@@ -87,7 +93,7 @@ function countRemaining(books: Books, target: Target): number | undefined {
 
 export async function judgeStatus(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
   const { prefix, settings, holdings } = sequence;
-  const status = await read(folio, { kind: "status", prefix, scope: HQ });
+  const status = await read(folio, readStatus, { prefix, scope: HQ });
   const { target, next, texts, reasons, isKnown } = upcoming(books, sequence, HQ, 1);
   const { period, series, guard, date } = target;
   const count = (state: string) =>
@@ -115,7 +121,7 @@ export async function judgeStatus(books: Books, folio: Folio, sequence: Sequence
 export async function judgePreview(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
   const { prefix } = sequence;
   for (const scope of lacksScope(sequence.settings, NO_SCOPE) ? [HQ, NO_SCOPE] : [NO_SCOPE]) {
-    const { fullNumbers, period, refusal } = await read(folio, { kind: "preview", prefix, scope, count: 3 });
+    const { fullNumbers, period, refusal } = await read(folio, previewNumbers, { prefix, scope, count: 3 });
     const { target, texts, reasons, isKnown } = upcoming(books, sequence, scope, 3);
     if (!isKnown) continue;
     same(`preview of ${prefix}`, [period, fullNumbers], [target.period, texts]);
@@ -150,7 +156,7 @@ function numbersBeforeStop(books: Books, target: Target, next: number | undefine
  * figures.
  */
 export async function judgeStops(books: Books, folio: Folio): Promise<void> {
-  const { near, isComplete } = await read(folio, { kind: "upcomingLimits" });
+  const { near, isComplete } = await read(folio, listUpcomingLimits, {});
   insist(isComplete, "the list of what will stop is incomplete");
   for (const sequence of books.living) {
     const { prefix, settings } = sequence;
@@ -191,7 +197,7 @@ export async function judgeFutureDate(books: Books, folio: Folio, sequence: Sequ
     if (lacksScope(settings, scope)) continue;
     const { series } = findTarget(books, { prefix, scope, documentDate: "" });
     const latest = latestDate(books, series);
-    const { date, fullNumber, fixedLimit } = await read(folio, { kind: "futureDate", prefix, scope });
+    const { date, fullNumber, fixedLimit } = await read(folio, findFutureDate, { prefix, scope });
     const isBlocked = settings.chronological && latest > books.today(sequence);
     same(`future date of ${prefix}`, [date], [isBlocked ? latest : undefined]);
     const isAtLimit = isBlocked && fullNumber === undefined && latest === series?.memory.lastDate;

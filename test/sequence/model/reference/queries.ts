@@ -1,10 +1,34 @@
 /**
- * Checks every kind of query against the reference. The checks ("judges") for definitions and lookups are here; those
+ * Checks every query against the reference. The checks ("judges") for definitions and lookups are here; those
  * for gaps, reports and audit records are in reports.ts and records.ts.
  */
+
 import type { Command } from "../../../../src/sequence/command.js";
-import type { Found, QueryKind } from "../../../../src/sequence/query.js";
-import type { FoundNumber } from "../../../../src/sequence/query-types/numbers.js";
+import type { Reading } from "../../../../src/sequence/machine/reading.js";
+import type * as queries from "../../../../src/sequence/public/queries.js";
+import {
+  type DefinitionPage,
+  type FoundNumber,
+  findCounter,
+  findDocument,
+  findNumber,
+  findOtherDate,
+  findOtherText,
+  findPeriod,
+  findSharedNumbers,
+  isAbsent,
+  listClosings,
+  listDefinitions,
+  listKeyHolders,
+  listOverlaps,
+  listTenants,
+  readDefinition,
+  searchCounter,
+  type TenantPage,
+  tryCorrection,
+  tryDefinitions,
+  tryImport,
+} from "../../../../src/sequence/public/queries.js";
 import { type Books, type Holding, insist, isNewest, isValid, type Sequence, type Series, same } from "./books.js";
 import { addDays, dateAt, dayNumber } from "./calendar.js";
 import { closableDays } from "./commands.js";
@@ -30,49 +54,59 @@ import { judgeGaps, judgeReports, judgeSummary, judgeValidation } from "./report
 import { planCorrection } from "./settlements.js";
 import { judgeUnfinishedImports } from "./unfinished-imports.js";
 
-/** The type requires an entry for every kind of query, so a new query can't be left unchecked. */
-export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
-  definition: judgeDefinition,
-  definitions: judgeDefinitions,
-  tenants: judgeTenants,
+type Exported = typeof queries;
+/** The exported functions that take a `Reading`. */
+export type QueryName = {
+  [Name in keyof Exported]: Exported[Name] extends (reading: infer First, ...rest: never) => unknown
+    ? First extends Reading
+      ? Name
+      : never
+    : never;
+}[keyof Exported];
+
+/** The type requires an entry for every query, so a new query can't be left unchecked. */
+export const QUERY_JUDGES: Readonly<Record<QueryName, QueryJudge>> = {
+  readDefinition: judgeDefinition,
+  listDefinitions: judgeDefinitions,
+  listTenants: judgeTenants,
   hasCounter: each(judgeHasCounter),
-  scopeSpellings: each(judgeScopeSpellings),
-  keyInUse: judgeKeysInUse,
-  status: each(judgeStatus),
-  preview: async (books, folio) => {
+  listScopeSpellings: each(judgeScopeSpellings),
+  isKeyInUse: judgeKeysInUse,
+  readStatus: each(judgeStatus),
+  previewNumbers: async (books, folio) => {
     const copied = ["acme:A", "globex:B"].filter((prefix) => !books.sequence(prefix) && books.existsOrIsCopied(prefix));
     const copies = copied.map((prefix) => books.sequenceOrNew(prefix));
     for (const sequence of [...books.living, ...copies]) await judgePreview(books, folio, sequence);
   },
-  upcomingLimits: judgeStops,
-  closings: each(judgeClosings),
-  period: each(judgePeriod),
-  dryRun: judgeDryRun,
-  importDryRun: judgeImportDryRun,
-  sharedNumbers: each(judgeSharedNumbers),
-  overlaps: judgeOverlaps,
-  portalWarnings: judgePortalWarnings,
-  otherText: judgeOtherText,
-  correction: each(judgeCorrection),
-  document: each(judgeDocuments),
-  futureDate: each(judgeFutureDate),
-  otherDate: each(judgeOtherDates),
-  number: judgeNumbers,
-  counter: each(judgeCounters),
-  counterSearch: judgeCounterSearch,
-  gaps: each(judgeGaps),
-  validation: each(judgeValidation),
-  periodEntries: each(judgeIndexedReads),
-  monthCounts: each(judgeSummary),
-  periodReport: each(judgeReports),
-  audit: judgeAudit,
-  events: judgeEvents,
-  export: judgeExport,
-  checkpoints: judgeCheckpoints,
-  unfinishedImports: judgeUnfinishedImports,
-  pendingSkips: judgePendingSkips,
-  keyHolders: async (books, folio) => {
-    const { holders } = await read(folio, { kind: "keyHolders" });
+  listUpcomingLimits: judgeStops,
+  listClosings: each(judgeClosings),
+  findPeriod: each(judgePeriod),
+  tryDefinitions: judgeDryRun,
+  tryImport: judgeImportDryRun,
+  findSharedNumbers: each(judgeSharedNumbers),
+  listOverlaps: judgeOverlaps,
+  findPortalWarnings: judgePortalWarnings,
+  findOtherText: judgeOtherText,
+  tryCorrection: each(judgeCorrection),
+  findDocument: each(judgeDocuments),
+  findFutureDate: each(judgeFutureDate),
+  findOtherDate: each(judgeOtherDates),
+  findNumber: judgeNumbers,
+  findCounter: each(judgeCounters),
+  searchCounter: judgeCounterSearch,
+  listGaps: each(judgeGaps),
+  validateSeries: each(judgeValidation),
+  findPeriodEntries: each(judgeIndexedReads),
+  countMonths: each(judgeSummary),
+  buildPeriodReport: each(judgeReports),
+  listRecords: judgeAudit,
+  readEvents: judgeEvents,
+  exportRecords: judgeExport,
+  listCheckpoints: judgeCheckpoints,
+  listUnfinishedImports: judgeUnfinishedImports,
+  listPendingSkips: judgePendingSkips,
+  listKeyHolders: async (books, folio) => {
+    const holders = await read(folio, listKeyHolders, {});
     const names = holders.map(({ name }) => name);
     same("callers with keys", names, [...books.keyHolders]);
   },
@@ -86,17 +120,17 @@ function each(judge: (books: Books, folio: Folio, sequence: Sequence) => Promise
 
 async function judgeDefinition(books: Books, folio: Folio): Promise<void> {
   for (const prefix of [...books.sequences.keys(), "UNUSED"]) {
-    const response = await folio.query({ kind: "definition", prefix });
+    const response = await folio.query(readDefinition, { prefix });
     const sequence = books.sequence(prefix);
     if (sequence === undefined) {
-      const found = response.kind === "absent" && [response.wasDeleted === true, response.needsDefinition === true];
+      const found = isAbsent(response) && [response.wasDeleted === true, response.needsDefinition === true];
       same(`${prefix} was deleted, needs a definition`, found, [
         books.sequences.has(prefix),
         !books.cluster.autoCreate && !books.sharedDefinition(prefix),
       ]);
       continue;
     }
-    insist(response.kind === "definition", `${prefix} has no definition`);
+    insist(!isAbsent(response), `${prefix} has no definition`);
     for (const [name, value] of Object.entries({ ...sequence.settings, version: sequence.version })) {
       same(`${name} of ${prefix}`, Reflect.get(response.definition, name), value);
     }
@@ -106,7 +140,7 @@ async function judgeDefinition(books: Books, folio: Folio): Promise<void> {
 async function judgeDefinitions(books: Books, folio: Folio): Promise<void> {
   const listed: string[] = [];
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const page: Found<"definitions"> = await read(folio, { kind: "definitions", after, limit: 2 });
+    const page: DefinitionPage = await read(folio, listDefinitions, { after, limit: 2 });
     listed.push(...page.definitions.map(({ prefix, version }) => `${prefix} ${version}`));
     after = page.next;
   }
@@ -117,13 +151,7 @@ async function judgeDefinitions(books: Books, folio: Folio): Promise<void> {
 async function judgeTenants(books: Books, folio: Folio): Promise<void> {
   const listed: string[] = [];
   for (let after: string | undefined = ""; after !== undefined; ) {
-    const page: Found<"tenants"> = await read(folio, {
-      kind: "tenants",
-      after,
-      limit: 1,
-      search: "",
-      patterns: ["*:*"],
-    });
+    const page: TenantPage = await read(folio, listTenants, { after, limit: 1, search: "", patterns: ["*:*"] });
     listed.push(...page.tenants.map(({ tenant, suspended, sequences }) => `${tenant}: ${suspended} ${sequences}`));
     after = page.next;
   }
@@ -141,7 +169,7 @@ async function judgeClosings(_books: Books, folio: Folio, { prefix, closedDays }
     if (before?.mode === mode && before.last + 1 === day) before.last = day;
     else expected.push({ first: day, last: day, mode });
   }
-  const { closings } = await read(folio, { kind: "closings", prefix });
+  const closings = await read(folio, listClosings, { prefix });
   const found = closings.map(({ first, last, mode }) => ({ first, last, mode }));
   same(`closed days of ${prefix}`, found, expected);
 }
@@ -150,7 +178,7 @@ async function judgePeriod(books: Books, folio: Folio, sequence: Sequence): Prom
   const year = books.today(sequence).slice(0, 4);
   const closed = sequence.closes.map(({ period }) => period);
   for (const period of new Set([year, `${year}-Q1`, `${year}-02`, `${year}-W01`, ...closed.slice(-1)])) {
-    const { days } = await read(folio, { kind: "period", prefix: sequence.prefix, period });
+    const { days } = await read(folio, findPeriod, { prefix: sequence.prefix, period });
     const { first, last } = closableDays(books, sequence, period);
     same(`days of ${period}`, [days?.first, days?.last], [dayNumber(first), dayNumber(last)]);
   }
@@ -166,7 +194,7 @@ function commandsOf<Kind extends Command["kind"]>({ calls }: Books, kind: Kind) 
 async function judgeDryRun(books: Books, folio: Folio): Promise<void> {
   const { level } = books;
   for (const command of sample(commandsOf(books, "configure"), 2)) {
-    const [outcome] = (await read(folio, { kind: "dryRun", commands: [command] })).outcomes;
+    const [outcome] = await read(folio, tryDefinitions, [command]);
     insist(outcome !== undefined, "a dry run has no outcome");
     same("version before a dry run", outcome.before?.version, books.sequence(command.prefix)?.version);
     books.wasAccepted({ result: outcome.result, level }, configureReasons(books, command));
@@ -179,7 +207,7 @@ async function judgeImportDryRun(books: Books, folio: Folio): Promise<void> {
     const { prefix } = earlier;
     if (!books.existsOrIsCopied(prefix)) continue;
     const command = { ...earlier, expectedVersion: books.sequenceOrNew(prefix).version };
-    const [result] = (await read(folio, { kind: "importDryRun", prefix, commands: [command] })).results;
+    const [result] = await read(folio, tryImport, { prefix, commands: [command] });
     insist(result !== undefined, "a dry run has no result");
     const { must, may, added } = planImport(books, command);
     if (!books.wasAccepted({ result, level }, must, may) || result.kind === "refused") continue;
@@ -193,13 +221,13 @@ async function judgeImportDryRun(books: Books, folio: Folio): Promise<void> {
 
 /** Checks which overlaps Folio reports if a new sequence were to use one of this sequence's formats. */
 async function judgeSharedNumbers(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
-  const { definition } = await read(folio, { kind: "definition", prefix: sequence.prefix });
+  const { definition } = await read(folio, readDefinition, { prefix: sequence.prefix });
   for (const form of sample(sequence.forms, 2)) {
     const template = form.settings.template.replace("{PREFIX}", localName(sequence.prefix));
     const name = `${tenantPart(sequence.prefix)}NEW`;
     const settings = changeSettings(form.settings, { template });
     const definitions = [{ ...definition, ...settings, prefix: name }];
-    const [shared] = (await read(folio, { kind: "sharedNumbers", definitions })).shared;
+    const [shared] = (await read(folio, findSharedNumbers, { definitions })).shared;
     const others = overlapping(books, name, settings).map(({ prefix }) => prefix);
     insist(
       shared === undefined
@@ -222,7 +250,7 @@ async function judgeOverlaps(books: Books, folio: Folio): Promise<void> {
       return (didRepeat || mayRepeat) && isChecked ? [`${a.prefix} ${b.prefix}`] : [];
     }),
   );
-  const { overlaps, isComplete } = await read(folio, { kind: "overlaps", limit: 10 });
+  const { overlaps, isComplete } = await read(folio, listOverlaps, { limit: 10 });
   same("overlaps", [overlaps.map(({ prefixes }) => prefixes.join(" ")).sort(), isComplete], [expected, true]);
 }
 
@@ -245,7 +273,7 @@ async function judgeOtherText(books: Books, folio: Folio): Promise<void> {
       if (lacksScope(settings, scope) || lacksCentury(settings, date)) continue;
       const { composed: _, decomposed: __, ...plain } = template;
       const command = { ...plain, prefix, first: counter, count: 2, scope, documentDate: index % 2 ? "" : date };
-      const { found } = await read(folio, { kind: "otherText", prefix, commands: [command] });
+      const found = await read(folio, findOtherText, { prefix, commands: [command] });
       same(`other text of counter ${counter}`, found?.other, planImport(books, command).otherText?.text);
     }
   }
@@ -266,7 +294,7 @@ async function judgeCorrection(books: Books, folio: Folio, sequence: Sequence): 
     const number = { prefix, period, scopeKey, epoch, counter, fullNumber: text, messageId: "", date: oldDate };
     const { provenance } = changedBy.command;
     const command = { kind: "correctDate", provenance, ...number, documentDate: date, reason: "a typo" } as const;
-    const { result, textOnDate, passed } = await read(folio, { kind: "correction", prefix, command });
+    const { result, textOnDate, passed } = await read(folio, tryCorrection, command);
     const { level } = books;
     const { must, may } = planCorrection(books, { command, level });
     if (!books.wasAccepted({ result, level }, must, may)) continue;
@@ -294,7 +322,7 @@ async function judgeCorrection(books: Books, folio: Folio, sequence: Sequence): 
 
 async function judgeDocuments(books: Books, folio: Folio, { prefix }: Sequence): Promise<void> {
   for (const documentRef of documentIds(books)) {
-    const { drawn, use } = await read(folio, { kind: "document", prefix, documentRef, withState: true });
+    const { drawn, use } = await read(folio, findDocument, { prefix, documentRef, withState: true });
     const grant = books.document(prefix, documentRef);
     const expected = grant?.holdings ?? [];
     same(`numbers of the document ${documentRef}`, textsOf(drawn ? folio.numbersIn(drawn) : []), textsOf(expected));
@@ -311,12 +339,12 @@ async function judgeDocuments(books: Books, folio: Folio, { prefix }: Sequence):
 /** When a retry's date differs from that of its document's numbers, the query must return the first differing date. */
 async function judgeOtherDates(books: Books, folio: Folio, { prefix }: Sequence): Promise<void> {
   for (const documentRef of documentIds(books)) {
-    const { drawn } = await read(folio, { kind: "document", prefix, documentRef });
+    const { drawn } = await read(folio, findDocument, { prefix, documentRef });
     const grant = books.document(prefix, documentRef);
     if (drawn === undefined || grant === undefined || books.held(grant).length < grant.holdings.length) continue;
     const dates = grant.holdings.map(({ date }) => date);
     for (const documentDate of new Set([...dates, "2000-01-01"])) {
-      const { date } = await read(folio, { kind: "otherDate", drawn, documentDate });
+      const date = await read(folio, findOtherDate, { drawn, documentDate });
       const other = dates.find((one) => one !== documentDate);
       same(`date of the document ${documentRef} other than ${documentDate}`, [date], [other]);
     }
@@ -350,7 +378,7 @@ async function judgeNumbers(books: Books, folio: Folio): Promise<void> {
     const uses = all.filter(({ text }) => text === fullNumber);
     const owner = uses.at(-1)?.series.sequence.prefix ?? prefixes[0];
     for (const prefix of index % 4 === 0 ? [undefined, ...prefixes] : [owner]) {
-      const { numbers } = await read(folio, { kind: "number", prefix, fullNumber, withReasons: true });
+      const { numbers } = await read(folio, findNumber, { prefix, fullNumber, withReasons: true });
       const own = uses.filter(({ series }) => prefix === undefined || series.sequence.prefix === prefix);
       sameUses(`lookup of ${fullNumber} in ${prefix ?? "all sequences"}`, books, numbers, own);
       same(
@@ -382,7 +410,7 @@ async function judgeCounters(books: Books, folio: Folio, { prefix }: Sequence): 
   for (const holding of sample(books.holdings(prefix), 4)) {
     const { period, scopeKey } = holding.series;
     for (const counter of [holding.counter, holding.counter + 1]) {
-      const { numbers } = await read(folio, { kind: "counter", prefix, counter, period, scopeKey, scope: NO_SCOPE });
+      const { numbers } = await read(folio, findCounter, { prefix, counter, period, scopeKey, scope: NO_SCOPE });
       sameUses(
         `counter ${counter} of ${period}/${scopeKey}`,
         books,
@@ -397,7 +425,7 @@ async function judgeCounters(books: Books, folio: Folio, { prefix }: Sequence): 
 async function judgeCounterSearch(books: Books, folio: Folio): Promise<void> {
   const { living } = books;
   const counter = living[0]?.holdings.at(-1)?.counter ?? 1;
-  const { numbers } = await read(folio, { kind: "counterSearch", prefix: undefined, counter });
+  const { numbers } = await read(folio, searchCounter, { prefix: undefined, counter });
   const reached = living
     .flatMap(({ epochs }) => epochs)
     .filter((candidate) => isValid(candidate) && (candidate.current ?? 0) >= counter);

@@ -1,8 +1,17 @@
 /** The interface through which the reference's checks query Folio, and helpers for paging. */
 
-import type { Found, Query, QueryAnswer, QueryKind } from "../../../../src/sequence/query.js";
-import type { Gap, GapCursor } from "../../../../src/sequence/query-types/gaps.js";
+import {
+  type ExportPage,
+  exportRecords,
+  type Gap,
+  type GapCursor,
+  type GapSearch,
+  listGaps,
+  type PeriodEntries,
+  type Query,
+} from "../../../../src/sequence/public/queries.js";
 import type { Finding } from "../../../../src/tools/lists/reconciling/findings.js";
+import { type Found, isFound } from "../../questions.js";
 import { type Books, type Call, insist } from "./books.js";
 
 export interface SummaryLine {
@@ -15,11 +24,11 @@ export interface SummaryLine {
 
 /** The read-only operations of the system under test. */
 export interface Folio {
-  query<Kind extends QueryKind>(query: Query<Kind>): Promise<QueryAnswer<Kind>>;
+  query<Fields, Answer>(query: Query<Fields, Answer>, fields: NoInfer<Fields>): Promise<Awaited<Answer>>;
   /** GET /summary */
   summary(prefix: string): Promise<readonly SummaryLine[]>;
   /** The lines of a period's summary and export. With `entries`, the node reads those instead of searching for them. */
-  period(prefix: string, period: string, entries?: Found<"periodEntries">): Promise<readonly string[]>;
+  period(prefix: string, period: string, entries?: PeriodEntries): Promise<readonly string[]>;
   /** The faults and missing numbers that `folio verify` finds in an export. `isPart`: the lines are only its tail. */
   verify(lines: readonly string[], isPart: boolean): readonly unknown[];
   /** What `folio reconcile` finds in a list of these full numbers. */
@@ -30,17 +39,21 @@ export interface Folio {
 
 export type QueryJudge = (books: Books, folio: Folio) => Promise<void>;
 
-export async function read<Kind extends QueryKind>(folio: Folio, query: Query<Kind>): Promise<Found<Kind>> {
-  const response = await folio.query(query);
-  insist(response.kind === query.kind, `${query.kind} answered ${response.kind}`);
-  return response as Found<Kind>;
+export async function read<Fields, Answer>(
+  folio: Folio,
+  query: Query<Fields, Answer>,
+  fields: NoInfer<Fields>,
+): Promise<Found<Answer>> {
+  const response = await folio.query(query, fields);
+  insist(isFound<Answer>(response), `${query.name} answered ${Object(response).kind}`);
+  return response;
 }
 
-export async function listGaps(folio: Folio, query: Pick<Query<"gaps">, "prefix" | "states" | "unconfirmed">) {
+export async function allGaps(folio: Folio, query: Pick<GapSearch, "prefix" | "states" | "unconfirmed">) {
   const gaps: Gap[] = [];
   let after: GapCursor | undefined;
   do {
-    const page = await read(folio, { kind: "gaps", after, limit: 7, ...query });
+    const page = await read(folio, listGaps, { after, limit: 7, ...query });
     gaps.push(...page.gaps);
     after = page.next;
   } while (after !== undefined);
@@ -50,7 +63,7 @@ export async function listGaps(folio: Folio, query: Pick<Query<"gaps">, "prefix"
 export async function exportLines(folio: Folio, prefix: string): Promise<string[]> {
   const lines: string[] = [];
   for (let after: number | undefined = 0; after !== undefined; ) {
-    const page: Found<"export"> = await read(folio, { kind: "export", prefix, after, until: 0 });
+    const page: ExportPage = await read(folio, exportRecords, { prefix, after, until: 0 });
     lines.push(...page.lines);
     after = page.next;
   }

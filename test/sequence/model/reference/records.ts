@@ -1,6 +1,7 @@
 /** The audit trail, the event feed and the export have one record for each call that changed something (docs/audit.md). */
+
 import { createHash } from "node:crypto";
-import type { Found } from "../../../../src/sequence/query.js";
+import { listCheckpoints, listRecords, type RecordPage, readEvents } from "../../../../src/sequence/public/queries.js";
 import { type Books, type Call, type Holding, same } from "./books.js";
 import { countersBetween, textsOf } from "./numbers.js";
 import { exportLines, type Folio, read } from "./reader.js";
@@ -30,8 +31,7 @@ export async function judgeAudit(books: Books, folio: Folio): Promise<void> {
     const newestFirst = (books.calls.length + index) % 2 === 0;
     const found: string[] = [];
     for (let after: string | undefined = ""; after !== undefined; ) {
-      const page: Found<"audit"> = await read(folio, {
-        kind: "audit",
+      const page: RecordPage = await read(folio, listRecords, {
         prefix,
         newestFirst,
         after,
@@ -53,7 +53,7 @@ export async function judgeEvents(books: Books, folio: Folio): Promise<void> {
   const holdings = [...books.sequences.keys()].flatMap((prefix) => books.holdings(prefix));
   const found: string[] = [];
   for (let [after, isMore] = [calls.at(-21)?.id ?? "", true]; isMore; ) {
-    const page = await read(folio, { kind: "events", after, limit: 12, filter: {}, expand: true });
+    const page = await read(folio, readEvents, { after, limit: 12, filter: {}, expand: true });
     for (const { messageId, numbers = [] } of page.records) {
       found.push([messageId, ...numbers.map(({ fullNumber }) => fullNumber)].join(" "));
     }
@@ -73,7 +73,7 @@ export async function judgeEvents(books: Books, folio: Folio): Promise<void> {
 /** The event that last changed a number names its text, and the document that it was drawn or confirmed for. */
 async function judgeEventsWithDraws(books: Books, folio: Folio, holdings: readonly Holding[]): Promise<void> {
   const filter = { kinds: ["confirmed", "released", "voided"] } as const;
-  const { records } = await read(folio, { kind: "events", after: "", limit: 1000, filter, withDraw: true });
+  const { records } = await read(folio, readEvents, { after: "", limit: 1000, filter, withDraw: true });
   for (const { messageId, ranges = [], firstFullNumber, lastFullNumber, documentRef = "" } of records) {
     for (const { counter, text, drawId } of holdings.filter(({ changedBy }) => changedBy.id === messageId)) {
       if (counter === ranges[0]?.first) same(`first number of ${messageId}`, firstFullNumber, text);
@@ -136,7 +136,7 @@ export async function judgeCheckpoints(books: Books, folio: Folio): Promise<void
   for (const prefix of [...books.sequences.keys()].sort()) {
     expected.push([prefix, recordedCalls(books, prefix).length, lastLink(await exportLines(folio, prefix))]);
   }
-  const { heads } = await read(folio, { kind: "checkpoints", prefix: undefined, after: "", limit: 10 });
+  const { heads } = await read(folio, listCheckpoints, { prefix: undefined, after: "", limit: 10 });
   const found = heads.map(({ prefix, record, link }) => [prefix, record, link]);
   same("checkpoints", found, expected);
 }

@@ -2,7 +2,9 @@
  * Checks the gap list, `validate`, the summary and the period reports against the reference and against each other
  * (docs/audit.md).
  */
-import type { Gap } from "../../../../src/sequence/query-types/gaps.js";
+
+import { buildPeriodReport, findPeriod, type Gap, validateSeries } from "../../../../src/sequence/public/queries.js";
+import type { Found } from "../../questions.js";
 import {
   type Books,
   findSeries,
@@ -18,7 +20,7 @@ import {
 } from "./books.js";
 import { addDays, type Days, datesOf, dayNumber, includes } from "./calendar.js";
 import { countersFrom } from "./numbers.js";
-import { exportLines, type Folio, listGaps, read } from "./reader.js";
+import { allGaps, exportLines, type Folio, read } from "./reader.js";
 
 const GAP_STATES = ["reserved", "released", "void", "skipped"] as const;
 const EVERY_DAY: Days = { first: "1000-01-01", last: "2099-12-31" };
@@ -45,9 +47,9 @@ function countersOf({ first, last, count }: Pick<Gap, "first" | "last" | "count"
 
 export async function judgeGaps(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
   const { prefix } = sequence;
-  const gaps = await listGaps(folio, { prefix, states: GAP_STATES });
+  const gaps = await allGaps(folio, { prefix, states: GAP_STATES });
   const since = sequence.holdings[1]?.issuedAt ?? 0;
-  const unconfirmed = await listGaps(folio, { prefix, states: [], unconfirmed: { since, before: books.time } });
+  const unconfirmed = await allGaps(folio, { prefix, states: [], unconfirmed: { since, before: books.time } });
   for (const [name, series] of validEpochs(sequence)) {
     const own = gaps.filter((gap) => nameOf(gap) === name);
     const unused = own.filter(({ state }) => state !== "skipped");
@@ -112,8 +114,8 @@ function checkHoles(series: Series, skipped: readonly number[]): void {
 
 export async function judgeValidation(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
   const { prefix } = sequence;
-  const validation = await read(folio, { kind: "validation", prefix, after: undefined, limit: 1000 });
-  const gaps = await listGaps(folio, { prefix, states: ["skipped"] });
+  const validation = await read(folio, validateSeries, { prefix, after: undefined, limit: 1000 });
+  const gaps = await allGaps(folio, { prefix, states: ["skipped"] });
   same("series", validation.series.map(nameOf).sort(), [...validEpochs(sequence).keys()].sort());
   for (const { states, problems, repeated, ...place } of validation.series) {
     const name = nameOf(place);
@@ -165,11 +167,11 @@ export async function judgeReports(books: Books, folio: Folio, sequence: Sequenc
   if (history.some(mayBeOffStep)) return;
   const epochs = history.flatMap((item) => item.epochs);
   const ids: string[] = (await exportLines(folio, prefix)).map((line) => JSON.parse(line).message_id);
-  const { calendars } = await read(folio, { kind: "period", prefix, period: "" });
+  const { calendars } = await read(folio, findPeriod, { prefix, period: "" });
   const report = async (dates: Days) => {
     const days = { first: dayNumber(dates.first), last: dayNumber(dates.last) };
-    const query = { kind: "periodReport", prefix, days, calendars, record: ids.length, time: LATER } as const;
-    const { lists } = await read(folio, query);
+    const query = { prefix, days, calendars, record: ids.length, time: LATER } as const;
+    const { lists } = await read(folio, buildPeriodReport, query);
     compareFigures(lists, epochs, dates);
     return lists;
   };
@@ -184,7 +186,7 @@ export async function judgeReports(books: Books, folio: Folio, sequence: Sequenc
   }
   const whole = await report(EVERY_DAY);
   same("skipped numbers of all months", skipped, whole.skipped);
-  const gaps = await listGaps(folio, { prefix, states: ["skipped"] });
+  const gaps = await allGaps(folio, { prefix, states: ["skipped"] });
   for (const [name, series] of validEpochs(sequence)) {
     if (series.hasOldGaps || series.wasRelisted) continue;
     const reported = whole.gaps.filter((gap) => gap.state === "skipped" && seriesOf(gap) === name);
@@ -209,7 +211,7 @@ export async function judgeReports(books: Books, folio: Folio, sequence: Sequenc
   }
 }
 
-type Report = Awaited<ReturnType<typeof read<"periodReport">>>["lists"];
+type Report = Found<ReturnType<typeof buildPeriodReport>>["lists"];
 
 function seriesOf({ period, scope_key: scopeKey, epoch }: Report["series" | "not_granted"][number]): string {
   return nameOf({ period, scopeKey, epoch });

@@ -1,3 +1,4 @@
+import { listUnfinishedImports } from "../../../../src/sequence/public/queries.js";
 import { type Books, findSeries, same } from "./books.js";
 import { type Folio, read } from "./reader.js";
 
@@ -10,7 +11,7 @@ export async function judgeUnfinishedImports(books: Books, folio: Folio): Promis
       return [sequence.prefix, name, counter, isSkipped, notedBy?.id, notedBy?.command.provenance.principal].join(" ");
     }),
   );
-  const { imports } = await read(folio, { kind: "unfinishedImports", prefix: undefined, seriesMax: 1000 });
+  const { imports } = await read(folio, listUnfinishedImports, { prefix: undefined, seriesMax: 1000 });
   const found = imports.map(({ prefix, period, scopeKey, counter, isSkipped, note }) =>
     [prefix, `${period}/${scopeKey}`, counter, isSkipped, note?.messageId, note?.principal].join(" "),
   );

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import t from "tap";
 import { type Book, BOOK as prefix, writeBook } from "../../../../bench/endurance/book-builder.js";
 import { sealText } from "../../../../src/sequence/checkpoint-text.js";
+import { validateSeries } from "../../../../src/sequence/public/queries.js";
 import { readFormats } from "../../../../src/tools/api-calls/format-history.js";
 import { collect, items } from "../../../../src/tools/api-calls/pages.js";
 import { readUnsettled, SHOWN } from "../../../../src/tools/api-calls/unconfirmed.js";
@@ -218,7 +219,7 @@ t.test("a validation lets the node work after each row of confirmed numbers", as
   world.entry(Array.from({ length: 5000 }, (_, index) => confirm({ prefix, counter: index + 1 })));
   let pauses = 0;
   const queries = world.queries(async () => void pauses++);
-  const answer = await queries.run({ kind: "validation", prefix, after: undefined, limit: 1 }, world.time);
+  const answer = await queries.run(validateSeries, { prefix, after: undefined, limit: 1 }, world.time);
   t.match(answer, { series: [{ states: { confirmed: 5000 } }] });
   t.ok(pauses >= 7, `${pauses} pauses`);
 });

@@ -1,6 +1,7 @@
 import t, { type Test } from "tap";
 import { FolioClient } from "../../../../src/client/folio-client.js";
 import { FolioTransactions } from "../../../../src/client/transactions/folio-transactions.js";
+import { findNumber } from "../../../../src/sequence/public/queries.js";
 import { NOBODY, NOWHERE, release } from "../../../sequence/world.js";
 import { startTestServer as startGrpcServer } from "../harness/grpc.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
@@ -83,6 +84,6 @@ t.test("a transaction with a site's key releases and confirms its numbers over g
   await t.rejects(save(true), /rolled back/);
   await save(false);
   t.same(problems, []);
-  const { numbers } = await world.found({ kind: "number", prefix: "INV", fullNumber: "N4" });
+  const { numbers } = await world.found(findNumber, { prefix: "INV", fullNumber: "N4" });
   t.match(numbers, [{ state: "released" }, { state: "confirmed" }]);
 });

@@ -2,34 +2,36 @@ import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import t from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
-import type { AuditRecord } from "../../../../src/sequence/audit-trail.js";
-import type { Found, Query } from "../../../../src/sequence/query.js";
+import { type EventPage, type EventSearch, readEvents } from "../../../../src/sequence/public/queries.js";
 import { EventFeed } from "../../../../src/server/api/events/feed.js";
 import { until } from "../../../cluster/harness/wait.js";
+import { draw, NOBODY } from "../../../sequence/world.js";
 import { garbageCollector } from "../../../support/garbage-collector.js";
 import { call, ScriptedBackend, startTestServer } from "../harness/rest.js";
 
-const query: Query<"events"> = { kind: "events", after: "", limit: 100, filter: {} };
-const emptyPage: Found<"events"> = { kind: "events", records: [], next: "7-0", isMore: false, appliedIndex: 49 };
-const asRead = (page: Found<"events">) => page;
+const query: EventSearch = { after: "", limit: 100, filter: {} };
+const emptyPage = { records: [], isMore: false };
+const asRead = (page: EventPage) => page;
 /** Options for a subscriber that only gets an empty page after a minute without events. */
 const followOptions = { quietMs: 60_000, signal: new AbortController().signal };
 
 t.test("a subscriber on a partitioned node gets an error so that it can switch nodes", async (t) => {
   const backend = new ScriptedBackend();
-  backend.answer = async () => emptyPage;
+  backend.world.number("SG");
   const pages = new EventFeed(backend).follow(query, { ...followOptions, quietMs: 1 }, asRead);
-  t.match((await pages.next()).value, emptyPage);
-  backend.answer = async () => {
+  t.match((await pages.next()).value, { records: [{ messageId: "1-0" }] });
+  backend.beforeQuery = async () => {
     throw new OperatingFailure("NOT_EXECUTED", "no leader", 1000);
   };
   await t.rejects(pages.next(), { message: "no leader" });
-  t.match(backend.queries, [{ consistency: "linearizable" }, { consistency: "linearizable", query: { after: "7-0" } }]);
+  t.match(backend.queries, [
+    { consistency: "linearizable" },
+    { consistency: "linearizable", fields: { after: /^1-0/ } },
+  ]);
 });
 
 t.test("a node limits the event subscribers per caller, and accepts a new one when another leaves", async (t) => {
   const backend = new ScriptedBackend();
-  backend.answer = async () => emptyPage;
   const feed = new EventFeed(backend);
   const followers = Array.from({ length: 250 }, () => feed.follow(query, followOptions, asRead));
   for (const follower of followers) await follower.next();
@@ -45,13 +47,11 @@ t.test("a page of events isn't kept in memory while the subscriber is stalled", 
   const collect = garbageCollector();
   const backend = new ScriptedBackend();
   let held: WeakRef<object> | undefined;
-  backend.answer = async () => {
-    const answer = { ...emptyPage };
-    held = new WeakRef(answer);
-    return answer;
-  };
-  const pages = new EventFeed(backend).follow(query, followOptions, ({ next }) => next);
-  t.match(await pages.next(), { value: "7-0" });
+  const pages = new EventFeed(backend).follow(query, followOptions, (page) => {
+    held = new WeakRef(page);
+    return page.next;
+  });
+  t.match(await pages.next(), { value: "0-0" });
   await until(() => {
     collect();
     return held !== undefined && held.deref() === undefined;
@@ -61,12 +61,9 @@ t.test("a page of events isn't kept in memory while the subscriber is stalled", 
 
 t.test("the event feed applies backpressure when a subscriber stalls", async (t) => {
   const { app, backend } = await startTestServer(t);
-  const who = { principal: "", generatedBy: "", correlationId: "", requestId: "" };
-  const clientId = "x".repeat(10_000);
-  const large: AuditRecord = { messageId: "1-0", kind: "drawn", prefix: "SG", time: 0, ...who, clientId };
-  const megabyte = Array.from({ length: 100 }, () => large);
-  backend.answer = async ({ kind }) =>
-    kind === "events" ? { ...emptyPage, records: megabyte, isMore: true } : { kind: "absent" };
+  // 40 pages of a megabyte each.
+  const large = draw("SG", { provenance: { ...NOBODY, clientId: "x".repeat(10_000) } });
+  for (let page = 0; page < 40; page++) backend.world.entry(Array.from({ length: 100 }, () => large));
   const origin = await app.listen({ host: "127.0.0.1", port: 0 });
   const request = get(`${origin}/api/v1/events`, { headers: { accept: "text/event-stream" } });
   t.teardown(() => request.destroy());
@@ -74,6 +71,6 @@ t.test("the event feed applies backpressure when a subscriber stalls", async (t)
   const [response] = (await once(request, "response")) as [IncomingMessage];
   t.equal(response.statusCode, 200);
   for (let other = 0; other < 300; other++) await call(app, { url: "/api/v1/status/SG" });
-  const pages = backend.queries.filter(({ query: { kind } }) => kind === "events").length;
+  const pages = backend.queries.filter(({ query }) => query === readEvents).length;
   t.ok(pages < 30, `${pages} pages were read ahead`);
 });

@@ -186,7 +186,7 @@ t.test(
   "when the event stream is unavailable, browsers are told when to reconnect and other clients get a 503",
   async (t) => {
     const { app, backend } = await startTestServer(t);
-    backend.answer = async () => {
+    backend.beforeQuery = async () => {
       throw new OperatingFailure("NOT_EXECUTED", "no leader is known", 3000);
     };
     const accept = "text/event-stream";

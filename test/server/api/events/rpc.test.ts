@@ -7,11 +7,10 @@ import {
   SequentialIDServiceService,
   WatchRequest,
 } from "../../../../src/generated/sequentialid/sequential_id.js";
-import type { AuditRecord } from "../../../../src/sequence/audit-trail.js";
+import { readEvents } from "../../../../src/sequence/public/queries.js";
 import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
-import type { ProposeOptions } from "../../../../src/server/api/backend.js";
 import { until } from "../../../cluster/harness/wait.js";
-import { NumberingWorld } from "../../../sequence/world.js";
+import { draw, NOBODY, NumberingWorld } from "../../../sequence/world.js";
 import { openClient } from "../../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { detailsOf, responseOf, startTestServer } from "../harness/grpc.js";
@@ -156,18 +155,9 @@ t.test("a node that shuts down tells its callers to resume on another node", asy
 
 t.test("the gRPC event stream applies backpressure when the client stalls", async (t) => {
   const { backend, client, address } = await startTestServer(t);
-  const who = { principal: "", generatedBy: "", correlationId: "", requestId: "" };
-  const event: AuditRecord = {
-    messageId: "1-0",
-    kind: "drawn",
-    prefix: "SG",
-    time: 0,
-    ...who,
-    clientId: "x".repeat(10_000),
-  };
-  const records = Array.from({ length: 100 }, () => event);
-  const page = { kind: "events", records, next: "1-0", isMore: true, appliedIndex: 1 } as const;
-  backend.answer = async ({ kind }) => (kind === "events" ? page : { kind: "absent" });
+  // 10 pages of a megabyte each.
+  const large = draw("SG", { provenance: { ...NOBODY, clientId: "x".repeat(10_000) } });
+  for (let page = 0; page < 10; page++) backend.world.entry(Array.from({ length: 100 }, () => large));
   const session = connect(`http://${address}`);
   t.teardown(() => session.destroy());
   const { path } = SequentialIDServiceService.watch;
@@ -176,7 +166,7 @@ t.test("the gRPC event stream applies backpressure when the client stalls", asyn
   session.request(headers).end(Buffer.alloc(5));
   await until(() => backend.queries.length > 0);
   for (let other = 0; other < 300; other++) await responseOf((done) => client.health({}, done));
-  const pages = backend.queries.filter(({ query }) => query.kind === "events").length;
+  const pages = backend.queries.filter(({ query }) => query === readEvents).length;
   t.ok(pages < 4, `${pages} pages were read`);
 });
 
@@ -184,24 +174,23 @@ t.test(
   "an export stops counting towards its caller's stream limit if it is cancelled during a page read",
   async (t) => {
     const { backend, client } = await startTestServer(t);
-    backend.answer = async () => ({ kind: "export", lines: ["{}"], next: 5, until: 9 });
+    // More entries than fit on one page.
+    for (let entry = 0; entry < 100; entry++) backend.world.number("SG");
     const request = ExportRecordsRequest.create({ prefix: "SG" });
-    const read = backend.query.bind(backend);
     // A caller may run 16 exports at once. If these cancelled ones still counted, no further export would be served.
     for (let exports = 0; exports < 16; exports++) {
       const call = client.exportRecords(request).on("error", () => undefined);
       const hasLeft = new Promise<void>((resolve) => {
-        backend.query = async (query, consistency, options?: ProposeOptions) => {
+        backend.beforeQuery = async (_, options) => {
           call.cancel();
           await until(() => options?.isAborted?.() === true);
           resolve();
-          return read(query, consistency);
         };
       });
       call.resume();
       await hasLeft;
     }
-    backend.query = read;
+    backend.beforeQuery = async () => {};
     const isServed = () =>
       new Promise<boolean>((resolve) => {
         const call = client.exportRecords(request);

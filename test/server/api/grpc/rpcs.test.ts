@@ -10,8 +10,10 @@ import {
   ResetCounterRequest,
 } from "../../../../src/generated/sequentialid/sequential_id.js";
 import type { Command } from "../../../../src/sequence/command.js";
+import { readStatus } from "../../../../src/sequence/public/queries.js";
+import { batch } from "../../../sequence/world.js";
 import { responseOf, startTestServer } from "../harness/grpc.js";
-import { definition, drawn, resetDone, statusAnswer } from "../harness/scripted-backend.js";
+import { definition, drawn, resetDone } from "../harness/scripted-backend.js";
 
 function adminMetadata(): Metadata {
   const metadata = new Metadata();
@@ -177,14 +179,15 @@ t.test("ResetCounter skips the version check if expected_version is omitted", as
 
 t.test("GetStatus is linearizable by default", async (t) => {
   const { client, backend } = await startTestServer(t);
-  backend.answer = async () => statusAnswer;
+  backend.world.configured("SG", { template: "%s%06d" });
+  backend.world.drawn(batch("SG", 12));
   const request = GetStatusRequest.fromPartial({ prefix: "SG" });
   const response = await responseOf<wire.GetStatusResponse>((done) => client.getStatus(request, done));
   t.match(response, {
     prefix: "SG",
     currentCounter: 12n,
     isActive: true,
-    lastGenerated: "2026-01-01T00:00:00.000Z",
+    lastGenerated: "2026-11-20T08:00:00.000Z",
     totalGenerated: 12n,
     config: { prefix: "SG", format: "%s%06d", maxValue: 9007199254740991n },
     nextCounter: 13n,
@@ -198,9 +201,9 @@ t.test("GetStatus is linearizable by default", async (t) => {
   await responseOf<wire.GetStatusResponse>((done) =>
     client.getStatus({ ...request, consistency: "local", site: "B1" }, done),
   );
-  t.match(backend.queries, [
-    { consistency: "linearizable", query: { kind: "status", prefix: "SG" } },
-    { consistency: "local", query: { scope: { site: "B1" } } },
+  t.has(backend.queries, [
+    { consistency: "linearizable", query: readStatus, fields: { prefix: "SG" } },
+    { consistency: "local", fields: { scope: { site: "B1" } } },
   ]);
 });
 
@@ -210,11 +213,12 @@ t.test("GetConfig reports whether the sequence definition exists", async (t) => 
     found: false,
     config: undefined,
   });
-  backend.answer = async () => ({ kind: "definition", definition: { ...definition, version: 4, isActive: false } });
+  backend.world.configured("SG", {});
+  backend.world.configured("SG", { isActive: false });
   const response = await responseOf<wire.GetConfigResponse>((done) => client.getConfig({ prefix: "SG" }, done));
   t.match(response, {
     found: true,
-    config: { prefix: "SG", version: 4n, isActive: false, initialValue: 1n, step: 1n },
+    config: { prefix: "SG", version: 2n, isActive: false, initialValue: 1n, step: 1n },
   });
 });
 

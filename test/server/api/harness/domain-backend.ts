@@ -26,8 +26,8 @@ export async function domainBackend(t: Test, world = new NumberingWorld()): Prom
         t.fail(`no log of level ${world.level} has this command`, { command });
       return world.apply(command);
     },
-    query: async (query) => ({
-      answer: await world.query(query),
+    query: async (query, fields) => ({
+      answer: await world.query(query, fields),
       servedBy: 1,
       leaderId: 1,
       appliedIndex: world.index,

@@ -2,7 +2,7 @@ import type { Consistency } from "../../../../src/lib/administration.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { Command } from "../../../../src/sequence/command.js";
 import { type Definition, defaultDefinition } from "../../../../src/sequence/definition/definition.js";
-import type { Found, Query, QueryAnswer, QueryKind } from "../../../../src/sequence/query.js";
+import type { Query } from "../../../../src/sequence/public/queries.js";
 import type { CommandResult, Drawn, ResetDone } from "../../../../src/sequence/result.js";
 import type {
   Backend,
@@ -46,32 +46,17 @@ export const resetDone: ResetDone = {
   skipped: undefined,
 };
 
-export const statusAnswer: Found<"status"> = {
-  kind: "status",
-  definition,
-  period: "",
-  epoch: 0,
-  currentCounter: 12,
-  nextCounter: 13,
-  nextFullNumber: "SG000013",
-  refusal: undefined,
-  remaining: undefined,
-  totalGenerated: 12,
-  lastGenerated: Date.UTC(2026, 0, 1),
-  released: 0,
-  reserved: 0,
-};
-
-/** A backend that records its calls, and returns what the test has scripted. */
+/** A backend that records its calls, returns the results that the test has scripted, and reads a real state. */
 export class ScriptedBackend implements Backend {
   readonly commands: Command[] = [];
   readonly proposeOptions: (ProposeOptions | undefined)[] = [];
-  readonly queries: { readonly query: Query; readonly consistency: Consistency }[] = [];
+  readonly queries: { readonly query: object; readonly fields: unknown; readonly consistency: Consistency }[] = [];
   /** Tests set this to answer commands. */
   result: (command: Command) => Promise<CommandResult> = async () => drawn;
-  /** Tests set this to answer queries. */
-  answer: (query: Query, options?: ProposeOptions) => Promise<QueryAnswer> = (query) =>
-    new NumberingWorld().query(query);
+  /** The state that queries read. Scripted commands don't change it, so tests apply theirs directly. */
+  world = new NumberingWorld();
+  /** Tests set this to delay or fail a query. */
+  beforeQuery: (query: object, options?: ProposeOptions) => Promise<void> = async () => {};
   view: ClusterView = {
     clusterId: "cluster-1",
     nodeId: 2,
@@ -100,18 +85,15 @@ export class ScriptedBackend implements Backend {
     return this.result(command);
   }
 
-  async query<Kind extends QueryKind>(
-    query: Query<Kind>,
+  async query<Fields, Answer>(
+    query: Query<Fields, Answer>,
+    fields: NoInfer<Fields>,
     consistency: Consistency,
     options?: ProposeOptions,
-  ): Promise<QueryResult<Kind>> {
-    this.queries.push({ query, consistency });
-    // The overlap check runs for every definition, whatever the test scripts.
-    const scripted =
-      query.kind === "sharedNumbers"
-        ? { kind: query.kind, shared: [], formatChanges: 0 }
-        : await (query.kind === "dryRun" ? new NumberingWorld().query(query) : this.answer(query, options));
-    const answer = scripted as QueryAnswer<Kind>;
+  ): Promise<QueryResult<Awaited<Answer>>> {
+    this.queries.push({ query, fields, consistency });
+    await this.beforeQuery(query, options);
+    const answer = await this.world.query(query, fields);
     return { answer, servedBy: 2, leaderId: 3, appliedIndex: 49, lag: 1, clusterHealthy: true };
   }
 

@@ -1,6 +1,7 @@
 import t, { type Test } from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { Command } from "../../../../src/sequence/command.js";
+import { listRecords } from "../../../../src/sequence/public/queries.js";
 import { STATUS_SERIES_MAX } from "../../../../src/server/api/import/unfinished.js";
 import { reset } from "../../../sequence/world.js";
 import { stopClock } from "../../../support/clock.js";
@@ -30,7 +31,8 @@ async function startWithInvoices(t: Test, settings: object = {}) {
   /** Starts skipping as a restore does: each series skips 100 numbers at its next draw. */
   const noteRestore = async () => {
     const { answer } = await node.backend.query(
-      { kind: "audit", after: "", limit: 1, newestFirst: true, filter: {} },
+      listRecords,
+      { after: "", limit: 1, newestFirst: true, filter: {} },
       "local",
     );
     const since = Number.parseInt(Object(answer).records[0].messageId, 10) + 1;

@@ -2,6 +2,7 @@ import t, { type Test } from "tap";
 import type { FolioError } from "../../../../src/client/error.js";
 import { FolioClient } from "../../../../src/client/folio-client.js";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
+import { listRecords } from "../../../../src/sequence/public/queries.js";
 import type { Backend } from "../../../../src/server/api/backend.js";
 import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
@@ -25,7 +26,7 @@ async function startServer(t: Test, override: (real: Backend) => Partial<Backend
     call(app, { method: "POST", url: `/api/v1${url}`, headers: { ...ADMIN, "x-request-id": "run", ...more }, payload });
   const number = async (list: unknown, fields = {}) =>
     (await post("/documents", { prefix: "INV", documents: list, ...fields })).body;
-  const records = async () => (await world.found({ kind: "audit", after: "", limit: 100, filter: {} })).records;
+  const records = async () => (await world.found(listRecords, { after: "", limit: 100, filter: {} })).records;
   const drawn = async () => (await records()).flatMap(({ kind, documentRef }) => (kind === "drawn" ? documentRef : []));
   return { post, number, records, drawn };
 }

@@ -103,10 +103,10 @@ t.test("looking up a document in many tenants lets the node do other work meanwh
   world.entry(Array.from({ length: 200 }, (_, tenant) => draw(`t${tenant}:I`, { documentRef: "order-7" })));
   const lookups = { inThisTurn: 0, most: 0 };
   const query = world.query.bind(world);
-  world.query = (asked) => {
+  world.query = (...asked) => {
     if (lookups.inThisTurn++ === 0) setImmediate(() => Object.assign(lookups, { inThisTurn: 0 }));
     lookups.most = Math.max(lookups.most, lookups.inThisTurn);
-    return query(asked);
+    return query(...asked);
   };
   const { body } = await callRest("GET", "/numbers?prefix=*:I&document_ref=order-7");
   t.equal(Object(body["sequences"]).length, 200);

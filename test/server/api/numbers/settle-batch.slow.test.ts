@@ -1,5 +1,6 @@
 import t, { type Test } from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
+import { listRecords } from "../../../../src/sequence/public/queries.js";
 import type { Backend } from "../../../../src/server/api/backend.js";
 import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
@@ -17,7 +18,7 @@ async function startServer(t: Test, override: (real: Backend) => Partial<Backend
   const headers = { ...ADMIN, "x-request-id": "run" };
   const post = (url: string, payload: object) => call(app, { method: "POST", url: `/api/v1${url}`, headers, payload });
   await post("/batch/INV", { count: 1000 });
-  const records = async () => (await world.found({ kind: "audit", after: "", limit: 100, filter: {} })).records;
+  const records = async () => (await world.found(listRecords, { after: "", limit: 100, filter: {} })).records;
   return { post, records };
 }
 
@@ -76,10 +77,10 @@ t.test("a call that the cluster fails is only NOT_EXECUTED if it has confirmed n
 
 t.test("a node that can't catch up doesn't judge a list by its own state", async (t) => {
   const { post } = await startServer(t, (real) => ({
-    query: (query, consistency) =>
+    query: (query, fields, consistency) =>
       consistency === "linearizable"
         ? Promise.reject(new OperatingFailure("NOT_EXECUTED", "No leader."))
-        : real.query(query, consistency),
+        : real.query(query, fields, consistency),
   }));
   t.match((await post("/confirm/batch", { numbers: [invoice(1001)] })).body, { code: "NOT_EXECUTED" });
 });

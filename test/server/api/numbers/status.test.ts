@@ -1,36 +1,27 @@
 import t from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
-import type { AuditRecord } from "../../../../src/sequence/audit-trail.js";
+import { findPeriod, readDefinition } from "../../../../src/sequence/public/queries.js";
 import { until } from "../../../cluster/harness/wait.js";
+import { batch, configure, draw, NOBODY, release, reserve, reset } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { ADMIN, call, definition, startTestServer } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 import { LEADER } from "../harness/scripted-backend.js";
 
 t.test("status is linearizable by default, and names the node that served it", async (t) => {
   const { app, backend } = await startTestServer(t);
-  backend.answer = async () => ({
-    kind: "status",
-    definition,
-    period: "2026",
-    epoch: 1,
-    currentCounter: 41,
-    nextCounter: 42,
-    nextFullNumber: "SG000042",
-    refusal: undefined,
-    remaining: undefined,
-    totalGenerated: 41,
-    lastGenerated: Date.UTC(2026, 10, 20),
-    released: 1,
-    reserved: 2,
-  });
+  const { world } = backend;
+  world.configured("SG", { template: "{PREFIX}{YY}{SEQ:4}", resetRule: "yearly" });
+  world.drawn(batch("SG", 39));
+  world.apply(reserve("SG", 60_000, { count: 2 }));
+  world.apply(release({ prefix: "SG", period: "2026", counter: 7 }));
   const { status, body } = await call(app, { url: "/api/v1/status/SG?site=s" });
   t.equal(status, 200);
   t.same(body, {
     prefix: "SG",
     current_counter: 41,
     next_counter: 42,
-    next_full_number: "SG000042",
+    next_full_number: "SG260042",
     refusal: null,
     refusal_code: null,
     period: "2026",
@@ -39,8 +30,8 @@ t.test("status is linearizable by default, and names the node that served it", a
     reserved: 2,
     remaining: null,
     is_active: true,
-    last_generated: "2026-11-20T00:00:00.000Z",
-    version: 7,
+    last_generated: "2026-11-20T08:00:00.000Z",
+    version: 1,
     cluster_healthy: true,
     served_by: 2,
     leader_id: 3,
@@ -53,7 +44,7 @@ t.test("status is linearizable by default, and names the node that served it", a
   });
   await call(app, { url: "/api/v1/status/SG?consistency=local" });
   t.match(backend.queries, [
-    { consistency: "linearizable", query: { kind: "status", prefix: "SG", scope: { site: "s", partition: "" } } },
+    { consistency: "linearizable", fields: { prefix: "SG", scope: { site: "s", partition: "" } } },
     { consistency: "local" },
   ]);
 });
@@ -62,21 +53,8 @@ t.test(
   "an exhausted sequence that was never drawn from reports null for its next number and last draw time",
   async (t) => {
     const { app, backend } = await startTestServer(t);
-    backend.answer = async () => ({
-      kind: "status",
-      definition,
-      period: "",
-      epoch: 0,
-      currentCounter: 0,
-      nextCounter: undefined,
-      nextFullNumber: undefined,
-      refusal: { code: "EXHAUSTED", detail: "no numbers are left" },
-      remaining: 0,
-      totalGenerated: 0,
-      lastGenerated: undefined,
-      released: 0,
-      reserved: 0,
-    });
+    backend.world.configured("SG", { maximum: 5 });
+    backend.world.reset("SG", 5);
     const { body } = await call(app, { url: "/api/v1/status/SG" });
     t.match(body, { next_counter: null, next_full_number: null, last_generated: null });
   },
@@ -94,12 +72,7 @@ t.test("an unknown prefix returns 404 on the status, config, preview and audit r
 
 t.test("a preview doesn't consume a number", async (t) => {
   const { app, backend } = await startTestServer(t);
-  backend.answer = async () => ({
-    kind: "preview",
-    fullNumbers: ["SG000001", "SG000002"],
-    period: "",
-    refusal: undefined,
-  });
+  backend.world.configured("SG", {});
   const { body } = await call(app, { url: "/api/v1/preview/SG?count=2&document_type=credit" });
   t.same(body, {
     prefix: "SG",
@@ -109,69 +82,38 @@ t.test("a preview doesn't consume a number", async (t) => {
     refusal: null,
     refusal_code: null,
   });
-  t.match(backend.queries, [
-    { query: { kind: "preview", count: 2, scope: { documentType: "credit" } } },
-    { query: { kind: "definition", prefix: "SG" } },
-  ]);
+  t.match(backend.queries[0]?.fields, { count: 2, scope: { documentType: "credit" } });
   t.same(backend.commands, []);
 });
 
 t.test("the list of sequences is paginated", async (t) => {
   const { app, backend } = await startTestServer(t);
-  backend.answer = async () => ({ kind: "definitions", definitions: [definition], next: "SG" });
+  for (let place = 100; place <= 200; place++) backend.world.configured(`S${place}X`, {});
   const first = await call(app, { url: "/api/v1/sequences" });
-  t.equal(first.body["next"], "SG");
-  t.equal((first.body["sequences"] as unknown[]).length, 1);
-  backend.answer = async () => ({ kind: "definitions", definitions: [], next: undefined });
-  const last = await call(app, { url: "/api/v1/sequences?after=SG&limit=5" });
+  t.equal(first.body["next"], "S199X");
+  t.equal((first.body["sequences"] as unknown[]).length, 100);
+  const short = await call(app, { url: "/api/v1/sequences?after=S150X&limit=1" });
+  t.match(short.body, { sequences: [{ prefix: "S151X" }], next: "S151X" });
+  const last = await call(app, { url: "/api/v1/sequences?after=S200X&limit=5" });
   t.same(last.body, { sequences: [], next: null });
-  t.match(backend.queries, [{ query: { after: "", limit: 100 } }, { query: { after: "SG", limit: 5 } }]);
 });
-
-const who = { principal: "anonymous", clientId: "c", generatedBy: "g", correlationId: "k", requestId: "r" };
-const records: readonly AuditRecord[] = [
-  {
-    messageId: "5-0",
-    kind: "drawn",
-    prefix: "SG",
-    time: 0,
-    ...who,
-    period: "",
-    epoch: 0,
-    ranges: [{ first: 1, last: 2 }],
-    firstFullNumber: "SG000001",
-    lastFullNumber: "SG000002",
-    count: 2,
-  },
-  {
-    messageId: "6-0",
-    kind: "reset",
-    prefix: "SG",
-    time: 1,
-    ...who,
-    oldValue: 2,
-    newValue: 9,
-    reason: "x",
-    force: false,
-    skipped: { first: 3, last: 9 },
-  },
-  {
-    messageId: "7-0",
-    kind: "configured",
-    prefix: "SG",
-    time: 2,
-    ...who,
-    version: 2,
-    change: { padding: 4, timeZone: "UTC", zoneTransitions: [] },
-  },
-];
 
 t.test("each kind of audit record includes its own fields, named as in the API contract", async (t) => {
   const { app, backend } = await startTestServer(t);
-  backend.answer = async () => ({ kind: "audit", records, next: "7-0" });
-  const { status, body } = await call(app, { url: "/api/v1/audit/SG" });
+  const provenance = { ...NOBODY, clientId: "c", generatedBy: "g", correlationId: "k", requestId: "r" };
+  const commands = [
+    batch("SG", 2, { provenance }),
+    reset("SG", 9, { provenance, reason: "x" }),
+    configure("SG", { padding: 4 }, { provenance }),
+    draw("SG"),
+  ];
+  for (const command of commands) {
+    backend.world.apply(command);
+    backend.world.time++;
+  }
+  const { status, body } = await call(app, { url: "/api/v1/audit/SG?limit=3" });
   t.equal(status, 200);
-  t.equal(body["next"], "7-0");
+  t.equal(body["next"], "3-0");
   const whoAnswered = {
     principal: "anonymous",
     client_id: "c",
@@ -181,24 +123,31 @@ t.test("each kind of audit record includes its own fields, named as in the API c
   };
   t.same(body["records"], [
     {
-      message_id: "5-0",
+      message_id: "1-0",
       kind: "drawn",
       prefix: "SG",
-      time: "1970-01-01T00:00:00.000Z",
+      time: "2026-11-20T08:00:00.000Z",
       ...whoAnswered,
       period: "",
       epoch: 0,
+      scope_key: "",
+      document_ref: "",
+      document_date: "",
+      idempotency_key: "",
       ranges: [{ first_counter: 1, last_counter: 2 }],
       first_full_number: "SG000001",
       last_full_number: "SG000002",
       count: 2,
     },
     {
-      message_id: "6-0",
+      message_id: "2-0",
       kind: "reset",
       prefix: "SG",
-      time: "1970-01-01T00:00:00.001Z",
+      time: "2026-11-20T08:00:00.001Z",
       ...whoAnswered,
+      period: "",
+      epoch: 0,
+      scope_key: "",
       old_value: 2,
       new_value: 9,
       reason: "x",
@@ -206,25 +155,24 @@ t.test("each kind of audit record includes its own fields, named as in the API c
       skipped: { first_counter: 3, last_counter: 9 },
     },
     {
-      message_id: "7-0",
+      message_id: "3-0",
       kind: "configured",
       prefix: "SG",
-      time: "1970-01-01T00:00:00.002Z",
+      time: "2026-11-20T08:00:00.002Z",
       ...whoAnswered,
       version: 2,
-      change: { padding_length: 4, time_zone: "UTC" },
+      change: { padding_length: 4 },
     },
   ]);
 });
 
 t.test("audit filters are passed to the backend query", async (t) => {
   const { app, backend } = await startTestServer(t);
-  backend.answer = async () => ({ kind: "audit", records: [], next: undefined });
+  backend.world.number("SG");
   const filters = "after=5-0&limit=10&kind=reset&from=2026-01-01T00:00:00Z&to=2026-01-02T01:00:00%2B01:00&client_id=c";
   const { body } = await call(app, { url: `/api/v1/audit/SG?${filters}` });
   t.same(body, { records: [], next: null });
-  t.same(backend.queries[0]?.query, {
-    kind: "audit",
+  t.same(backend.queries[0]?.fields, {
     prefix: "SG",
     after: "5-0",
     limit: 10,
@@ -234,11 +182,10 @@ t.test("audit filters are passed to the backend query", async (t) => {
 
 t.test("the audit trail can be listed across all sequences, newest first, or for one document", async (t) => {
   const { app, backend } = await startTestServer(t);
-  backend.answer = async () => ({ kind: "audit", records, next: "5-0" });
+  for (const prefix of ["A", "B"]) backend.world.number(prefix, { documentRef: "order 7" });
   const { status, body } = await call(app, { url: "/api/v1/audit?order=desc&document_ref=order%207&after=9-0" });
-  t.match({ status, next: body["next"] }, { status: 200, next: "5-0" });
-  t.same(backend.queries[0]?.query, {
-    kind: "audit",
+  t.match({ status, body }, { status: 200, body: { records: [{ prefix: "B" }, { prefix: "A" }], next: null } });
+  t.same(backend.queries[0]?.fields, {
     newestFirst: true,
     after: "9-0",
     limit: 100,
@@ -299,9 +246,9 @@ t.test("a long-running journal read is signalled to abort when the caller discon
   const origin = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   let leave = () => {};
   let ended = Promise.resolve();
-  backend.answer = async ({ kind }, options) => {
-    if (kind === "definition") return { kind, definition };
-    if (kind === "period") return { kind, definition, days: undefined, calendars: [] };
+  backend.world.configured("SG", {});
+  backend.beforeQuery = async (query, options) => {
+    if (query === readDefinition || query === findPeriod) return;
     leave();
     ended = until(() => options?.isAborted?.() === true);
     await ended;

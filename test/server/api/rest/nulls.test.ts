@@ -1,7 +1,5 @@
 import t from "tap";
-import { defaultDefinition } from "../../../../src/sequence/definition/definition.js";
-import type { FoundNumber } from "../../../../src/sequence/query-types/numbers.js";
-import { NOBODY } from "../../../sequence/world.js";
+import { importing, NOWHERE } from "../../../sequence/world.js";
 import { inlinedOpenApi } from "../harness/openapi.js";
 import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
@@ -33,6 +31,7 @@ const MINIMAL: Readonly<Record<string, object>> = {
   "/api/v1/release": { prefix: "SG", counter: 1, reason: "cancelled" },
   "/api/v1/void": { prefix: "SG", counter: 1, reason: "spoilt" },
   "/api/v1/import/{prefix}": { numbers: [{ full_number: "SG000001" }], reason: "old system" },
+  "/api/v1/import/{prefix}/give-up": { last_full_number: "SG000009", reason: "a typo" },
   "/api/v1/dates/{prefix}": { full_number: "SG000001", document_date: "2026-11-30", reason: "misdated" },
   "/api/v1/cluster/settings": { auto_create: false, reason: "typos" },
 };
@@ -40,39 +39,14 @@ const MINIMAL: Readonly<Record<string, object>> = {
 /** The backend records every command and then rejects it, so the test needs no valid result for each route. */
 const REFUSED = { kind: "refused", code: "CONFLICT", field: "", detail: "enough was seen" } as const;
 
-const FOUND: FoundNumber = {
-  fullNumber: "SG000001",
-  counter: 1,
-  period: "",
-  scopeKey: "",
-  state: "issued",
-  date: { year: 2026, month: 11, day: 20 },
-  site: "",
-  isCurrent: true,
-  draw: { kind: "drawn", messageId: "1-0", prefix: "SG", time: 0, ...NOBODY },
-  changes: [],
-};
-
 t.test("null is treated as omitted for every optional body field", async (t) => {
   const { app, backend, administration } = await startTestServer(t);
   backend.result = async () => REFUSED;
-  backend.answer = async (query) => {
-    const { kind } = query;
-    // The tenant that gets added has no copy yet.
-    if (query.kind === "definition" && query.prefix.startsWith("erp:")) return { kind: "absent" };
-    if (kind === "definition") return { kind, definition: defaultDefinition("SG", 0) };
-    if (kind === "definitions")
-      return { kind, definitions: [{ ...defaultDefinition("SG", 0), perTenant: true }], next: undefined };
-    if (kind === "sharedNumbers") return { kind, shared: [], formatChanges: 0 };
-    if (kind === "tenants") return { kind, tenants: [], next: undefined };
-    if (kind === "unfinishedImports") {
-      const end = { prefix: "SG", period: "", scopeKey: "", counter: 9, fullNumber: "SG9", isSkipped: false };
-      return { kind, imports: [{ ...end, note: undefined }], isMore: false };
-    }
-    if (kind === "otherText") return { kind, found: undefined };
-    if (kind === "correction") return { kind, result: REFUSED, textOnDate: undefined, passed: [] };
-    return kind === "counter" || kind === "number" ? { kind, numbers: [FOUND] } : { kind: "absent" };
-  };
+  // Each call must find what it needs, so that it gets as far as its command.
+  const { world } = backend;
+  world.configured("SG", {});
+  world.configured("SHARED", { perTenant: true });
+  world.apply(importing("SG", 1, { ends: [{ counter: 9, scope: NOWHERE, documentDate: "" }] }));
   const body = await inlinedOpenApi(app);
   const paths = body["paths"] as Readonly<Record<string, { readonly post?: Operation }>>;
   const routes = Object.entries(paths).filter(([path, { post }]) => {

@@ -20,9 +20,9 @@ async function startServer(t: Test) {
   const consistencies: string[] = [];
   const backend: Backend = {
     ...domain,
-    query: (query, consistency) => {
+    query: (query, fields, consistency) => {
       consistencies.push(consistency);
-      return domain.query(query, consistency);
+      return domain.query(query, fields, consistency);
     },
   };
   const { app } = await startTestServer(t, { backend, demo: { kill: () => undefined } });

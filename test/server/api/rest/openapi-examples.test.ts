@@ -83,7 +83,7 @@ t.test('the example requests behind Swagger UI\'s "Try it out" button succeed', 
   let world = await domainBackend(t);
   const backend: Backend = {
     propose: (command) => world.propose(command),
-    query: (query, consistency) => world.query(query, consistency),
+    query: (query, fields, consistency) => world.query(query, fields, consistency),
     cluster: () => world.cluster(),
   };
   const { app } = await startTestServer(t, { backend });

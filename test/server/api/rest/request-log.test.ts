@@ -9,7 +9,7 @@ import { RequestMetrics } from "../../../../src/server/api/observability/request
 import { serviceLimiter } from "../../../../src/shop/api/orders/app.js";
 import { startStockServer } from "../../../shop/api/inventory/stock-edge.js";
 import { startServices } from "../../../shop/api/orders/services.js";
-import { call, definition, startTestServer } from "../harness/rest.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 /** The sample lines of the request metrics, in Prometheus's text format. */
 async function requestMetrics(registry: Registry): Promise<string[]> {
@@ -20,7 +20,7 @@ async function requestMetrics(registry: Registry): Promise<string[]> {
 t.test("requests are counted by route, and rejections by reason", async (t) => {
   const registry = new Registry();
   const { app, backend } = await startTestServer(t, { requestMetrics: new RequestMetrics(registry) });
-  backend.answer = async () => ({ kind: "definition", definition });
+  for (const prefix of ["INV", "SG"]) backend.world.configured(prefix, {});
   await call(app, { url: "/api/v1/config/INV" });
   await call(app, { url: "/api/v1/config/SG" });
   await call(app, { url: "/api/v1/config/SG?nonsense=1" });
@@ -44,7 +44,7 @@ t.test("request logging writes one line per call at any log level", async (t) =>
   const lines: Record<string, unknown>[] = [];
   const logger = pino({ level: "error" }, { write: (line) => lines.push(JSON.parse(line)) });
   const { app, backend } = await startTestServer(t, { logger, logRequests: true });
-  backend.answer = async () => ({ kind: "definition", definition });
+  backend.world.configured("INV", {});
   await call(app, { url: "/api/v1/config/INV", headers: { "x-request-id": "order-1" } });
   await call(app, { method: "POST", url: "/api/v1/next", payload: { prefix: "" } });
   const common = { caller: "127.0.0.1", edge: "rest", ms: Number, msg: "answered" };

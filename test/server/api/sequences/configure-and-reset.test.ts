@@ -59,10 +59,14 @@ t.test("requests that don't support idempotency reject the Idempotency-Key heade
 
 t.test("a definition is returned with the documented field names, with its version as ETag", async (t) => {
   const { app, backend } = await startTestServer(t);
-  backend.answer = async () => ({ kind: "definition", definition });
+  const { world } = backend;
+  world.time = Date.UTC(2026, 0, 1);
+  world.configured("SG", {});
+  world.time = Date.UTC(2026, 1, 1);
+  world.configured("SG", { template: "%s%06d" });
   const { status, body, headers } = await call(app, { url: "/api/v1/config/SG" });
   t.equal(status, 200);
-  t.equal(headers["etag"], '"7"');
+  t.equal(headers["etag"], '"2"');
   t.match(body, {
     prefix: "SG",
     format_template: "%s%06d",
@@ -88,7 +92,7 @@ t.test("a definition is returned with the documented field names, with its versi
     series_code: "",
     is_active: true,
     description: "",
-    version: 7,
+    version: 2,
     explicit: true,
     created_at: "2026-01-01T00:00:00.000Z",
     updated_at: "2026-02-01T00:00:00.000Z",

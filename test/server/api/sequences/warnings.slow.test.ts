@@ -1,5 +1,6 @@
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
+import { listUpcomingLimits } from "../../../../src/sequence/public/queries.js";
 import { RangeMetrics } from "../../../../src/server/node/telemetry/metrics/ranges.js";
 import { batch, configure, DAY_MS, draw, NOBODY, NOWHERE, NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
@@ -14,7 +15,7 @@ async function watch(t: Test, world: NumberingWorld) {
   return {
     warnings: async () => (await call(app, { url: "/api/v1/warnings" })).body["warnings"],
     metrics: async () => {
-      gauges.show((await world.found({ kind: "upcomingLimits" })).nearestByName);
+      gauges.show((await world.found(listUpcomingLimits, {})).nearestByName);
       return (await registry.metrics()).split("\n").filter((line) => line.startsWith("sequence_"));
     },
   };
@@ -102,7 +103,7 @@ t.test(
     );
     let pauses = 0;
     const queries = world.queries(async () => void pauses++);
-    const read = () => queries.run({ kind: "upcomingLimits" }, world.time);
+    const read = () => queries.run(listUpcomingLimits, {}, world.time);
     // In the answer, `near` has up to 1000 counters that are close to a limit, and `nearestByName` the most urgent one
     // for each sequence name, which the metrics use as their label.
     let answer = await read();

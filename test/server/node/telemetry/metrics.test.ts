@@ -2,6 +2,7 @@ import { Registry } from "prom-client";
 import t from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
 import type { Draw } from "../../../../src/sequence/command.js";
+import { readDefinition } from "../../../../src/sequence/public/queries.js";
 import type { CommandResult } from "../../../../src/sequence/result.js";
 import type { Backend, ClusterView } from "../../../../src/server/api/backend.js";
 import { DrawMetrics } from "../../../../src/server/api/observability/draw-metrics.js";
@@ -114,8 +115,7 @@ t.test("metrics used by alerts start at 0, so that the first event shows as an i
 
 t.test("queries aren't counted as draws", async (t) => {
   const { backend, edge, registry } = measured();
-  backend.answer = async () => ({ kind: "absent" });
-  await edge.query({ kind: "definition", prefix: "SG" }, "local");
+  await edge.query(readDefinition, { prefix: "SG" }, "local");
   t.equal(edge.cluster(), backend.view);
   t.equal(await sample(registry, 'sequential_id_generation_duration_seconds_count{prefix="other"}'), undefined);
 });

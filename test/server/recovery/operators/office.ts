@@ -165,7 +165,11 @@ export class Office {
         previous = result;
         return result;
       },
-      query: async (query) => ({ ...served, answer: await node.query(query), appliedIndex: disks.tip?.index ?? 0 }),
+      query: async (query, fields) => ({
+        ...served,
+        answer: await node.query(query, fields),
+        appliedIndex: disks.tip?.index ?? 0,
+      }),
       cluster: () => view,
     };
     const { app } = await startTestServer(this.#t, { backend });

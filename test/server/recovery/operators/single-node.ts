@@ -7,7 +7,7 @@ import { scanRows } from "../../../../src/raft/state-machine/row-scan.js";
 import { SnapshotEncoder } from "../../../../src/raft/storage/snapshot/stream.js";
 import type { Command } from "../../../../src/sequence/command.js";
 import { SequenceQueries } from "../../../../src/sequence/machine/queries/queries.js";
-import type { Query, QueryAnswer, QueryKind } from "../../../../src/sequence/query.js";
+import type { Query } from "../../../../src/sequence/public/queries.js";
 import type { CommandResult } from "../../../../src/sequence/result.js";
 import type { ArchivedReplica } from "../../../../src/server/recovery/archive/archiver.js";
 import { OfflineNode } from "../../../../src/server/recovery/rebuild/offline-node.js";
@@ -87,10 +87,15 @@ export class SingleNode implements Cluster {
     return result;
   }
 
-  query<Kind extends QueryKind>(query: Query<Kind>): Promise<QueryAnswer<Kind>> {
+  query<Fields, Answer>(query: Query<Fields, Answer>, fields: NoInfer<Fields>): Promise<Awaited<Answer>> {
     const { machine, end } = this.#offline;
     const host = { pause: () => Promise.resolve(), appliedIndex: () => end.index, setBackMs: () => 0 };
-    return new SequenceQueries(this.#stores.state, machine, host).run(query, this.#site.time.wall(), NEWEST_LEVEL);
+    return new SequenceQueries(this.#stores.state, machine, host).run(
+      query,
+      fields,
+      this.#site.time.wall(),
+      NEWEST_LEVEL,
+    );
   }
 
   async snapshot(): Promise<Uint8Array[]> {

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { createConfig, lintFromString } from "@redocly/openapi-core";
 import t, { type Test } from "tap";
+import { findNumber } from "../../../../src/sequence/public/queries.js";
 import { KeyRing } from "../../../../src/sequence/state/api-keys.js";
 import { ApiKeys, type ClusterKeys } from "../../../../src/server/api/auth/api-keys.js";
-import type { ShopDependencies } from "../../../../src/shop/api/rest-scope.js";
-import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
+import { type ShopDependencies, shopRoutes } from "../../../../src/shop/api/rest-scope.js";
 import { FolioOrders } from "../../../../src/shop/client/folio-orders.js";
 import { call, startTestServer } from "../../../server/api/harness/rest.js";
 import { stockOf } from "../inventory/stock-edge.js";
@@ -75,8 +75,8 @@ t.test(
     t.match(await client("GET", "products?page_size=5"), {
       body: { data: [{ available: 10 }], meta: { total_count: 1 } },
     });
-    const query = { kind: "number", prefix: undefined, fullNumber: "INV000001" } as const;
-    const [found] = ((await numbers.run(query, 0)) as { readonly numbers: readonly object[] }).numbers;
+    const query = { prefix: undefined, fullNumber: "INV000001" } as const;
+    const [found] = ((await numbers.run(findNumber, query, 0)) as { readonly numbers: readonly object[] }).numbers;
     const reason = "order 1 was cancelled: the customer moved";
     t.match(found, { state: "void", changes: [{ kind: "voided", reason, principal: String }] });
     t.equal(replica.orders.tables.order(1)?.status, "cancelled");

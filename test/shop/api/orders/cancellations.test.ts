@@ -1,6 +1,7 @@
 import t from "tap";
 import { formatCivilDate } from "../../../../src/sequence/definition/civil-date.js";
 import { EMPTY_SCOPE } from "../../../../src/sequence/definition/template/template.js";
+import { findNumber, listGaps } from "../../../../src/sequence/public/queries.js";
 import { stockPart } from "../../../../src/shop/backend/parts.js";
 import { CART, openShop, SINGLE } from "../whole-shop.js";
 
@@ -48,10 +49,7 @@ t.test(
         // `number_gone` means that the invoice number could not be voided. The audit log says so too, in one entry per
         // cancelled order.
         const history = await audits("GET", "/api/v1/audit-logs?search=gone");
-        const found = await numbers.run(
-          { kind: "gaps", prefix: "INV", after: undefined, limit: 9, states: ["void"] },
-          0,
-        );
+        const found = await numbers.run(listGaps, { prefix: "INV", after: undefined, limit: 9, states: ["void"] }, 0);
         t.match(
           [answer.body.data, lamps(), history.body.data, Object(found).gaps?.length ?? 0],
           [{ cancellation: { number_gone: true } }, 10, entries, 0],
@@ -90,7 +88,7 @@ t.test(
     const { place, setStatus, lamps, operate, numbers, orders, replica } = await openShop(t);
     await place({ ...SINGLE, quantity: 3, total_price: 29.97 });
     const before = lamps();
-    const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, 0);
+    const found = await numbers.run(findNumber, { prefix: "INV", fullNumber: "INV000001" }, 0);
     operate({
       kind: "closePeriod",
       period: formatCivilDate(Object(found).numbers[0].date),
@@ -148,6 +146,6 @@ t.test("cancelling voids an invoice from the first releases, whose stock part ca
   replica.propose = propose;
   replica.upgrade();
   await setStatus(1, "cancelled");
-  const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, 0);
+  const found = await numbers.run(findNumber, { prefix: "INV", fullNumber: "INV000001" }, 0);
   t.match(found.numbers, [{ state: "void", owner: { name: "shop" } }]);
 });

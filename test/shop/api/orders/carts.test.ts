@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import t, { type Test } from "tap";
+import { listGaps } from "../../../../src/sequence/public/queries.js";
 import { type Services, startServices, stockUp } from "./services.js";
 
 const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
@@ -225,7 +226,8 @@ t.test(
       data: { invoice_number: "INV000002" },
     });
     const gaps = await numbers.run(
-      { kind: "gaps", prefix: "INV", after: undefined, limit: 10, states: ["void", "released"] },
+      listGaps,
+      { prefix: "INV", after: undefined, limit: 10, states: ["void", "released"] },
       0,
     );
     t.match(gaps, { gaps: [] });

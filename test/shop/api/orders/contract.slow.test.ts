@@ -1,6 +1,7 @@
 import t from "tap";
 import { encodeCommand } from "../../../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../../src/sequence/machine/sequence-machine.js";
+import { findNumber } from "../../../../src/sequence/public/queries.js";
 import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
 import { serviceLimiter } from "../../../../src/shop/api/orders/app.js";
 import { reset } from "../../../sequence/world.js";
@@ -176,7 +177,7 @@ t.test(
     t.match(cancelled, { status: 200, body: { data: { status: "cancelled", invoice_number: "INV000001" } } });
     t.notOk("user" in Object(cancelled.body.data));
     t.equal(await available(services, "PROD-001"), 5);
-    const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, Date.now());
+    const found = await numbers.run(findNumber, { prefix: "INV", fullNumber: "INV000001" }, Date.now());
     t.match(found, { numbers: [{ state: "void", changes: [{ reason: "order 1 was cancelled" }] }] });
     t.match(await orders("PUT", "/api/v1/orders/1", { status: "confirmed" }), {
       body: { data: { status: "confirmed", invoice_number: "INV000002" } },
@@ -225,7 +226,7 @@ t.test(
     const second = await orders("POST", "/api/v1/orders", ORDER, { "idempotency-key": "cart 2" });
     t.match(second.body, { data: { id: 2, invoice_number: "INV000001" } });
     t.equal((await orders("PUT", "/api/v1/orders/1", { status: "cancelled" })).status, 200);
-    const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, Date.now());
+    const found = await numbers.run(findNumber, { prefix: "INV", fullNumber: "INV000001" }, Date.now());
     t.match(found, { numbers: [{}, { state: "issued", changes: [] }] });
   },
 );

@@ -1,4 +1,5 @@
 import t from "tap";
+import { findNumber } from "../../../../src/sequence/public/queries.js";
 import { CART, openShop, SINGLE, serveShop } from "../whole-shop.js";
 
 const HTML = { accept: "text/html" };
@@ -59,7 +60,7 @@ t.test("a credit note and its invoice link to each other", async (t) => {
   });
   await orders("POST", NOTES, {});
   t.match(await find("INV000001"), { data: [{ fully_credited: true }] });
-  t.match(await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000003" }, 0), {
+  t.match(await numbers.run(findNumber, { prefix: "INV", fullNumber: "INV000003" }, 0), {
     numbers: [{ draw: { correlationId: "order 1, credit note for INV000001" } }],
   });
   t.match((await orders("GET", INVOICE, undefined, HTML)).text, `<a href="${NOTES}/2">INV000003</a>`);

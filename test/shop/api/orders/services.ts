@@ -78,7 +78,7 @@ export async function startServices(
     products: replica.queries,
     sellsStockOnly,
     currency,
-    numbers: { query: async (query) => ({ ...READING, answer: await numbers.run(query, Date.now()) }) },
+    numbers: { query: async (query, fields) => ({ ...READING, answer: await numbers.run(query, fields, Date.now()) }) },
     invoicePrefix: "INV",
     requestDeadlineMs: 1000,
     seller: "Lamps & More\n1 Main St, Springfield",

@@ -1,14 +1,14 @@
 import { isLiveLevel } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { Command, Provenance } from "../../../../src/sequence/command.js";
 import type { SequenceQueries } from "../../../../src/sequence/machine/queries/queries.js";
-import type { Gap } from "../../../../src/sequence/query-types/gaps.js";
+import type { Gap } from "../../../../src/sequence/public/queries.js";
 import { firstLevelOf } from "../../../sequence/model/first-level.js";
 import { type CommandStep, toCommand } from "../../../sequence/model/generator.js";
 import { describe, numbersIn } from "../../../sequence/model/observe.js";
 import { Books, isValid, type Series } from "../../../sequence/model/reference/books.js";
 import { judge } from "../../../sequence/model/reference/commands.js";
 import { countersFrom } from "../../../sequence/model/reference/numbers.js";
-import { type Folio, listGaps } from "../../../sequence/model/reference/reader.js";
+import { allGaps, type Folio } from "../../../sequence/model/reference/reader.js";
 import { isLiving } from "../../operations/prefixes.js";
 import type { Effect } from "../effect.js";
 import { SteadyClock } from "../steady-clock.js";
@@ -95,12 +95,14 @@ export class LifeModel {
    */
   async compareStates(name: string, queries: SequenceQueries): Promise<void> {
     const books = Object.assign(this.#books, this.#newest);
-    const folio: Pick<Folio, "query"> = { query: (query) => queries.run(query, books.time, books.level) };
+    const folio: Pick<Folio, "query"> = {
+      query: (query, fields) => queries.run(query, fields, books.time, books.level),
+    };
     for (const { prefix, epochs } of books.living) {
       const unconfirmed = { since: 0, before: Number.MAX_SAFE_INTEGER };
       const gaps = [
-        ...(await listGaps(folio as Folio, { prefix, states: ["reserved", "released", "void"] })),
-        ...(await listGaps(folio as Folio, { prefix, states: [], unconfirmed })),
+        ...(await allGaps(folio as Folio, { prefix, states: ["reserved", "released", "void"] })),
+        ...(await allGaps(folio as Folio, { prefix, states: [], unconfirmed })),
       ];
       for (const series of epochs.filter(isValid)) {
         const listed = listedStates(gaps, series);

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Zippable, zipSync } from "fflate";
 import t from "tap";
+import { buildPeriodReport } from "../../../../src/sequence/public/queries.js";
 import { batch, confirm, draw, voided } from "../../../sequence/world.js";
 import { person } from "../harness/terminal-user.js";
 
@@ -222,7 +223,7 @@ t.test("a soft close with --yes computes one report, and still warns", async (t)
     stdout: /"mode": ?"soft"/,
     stderr: /October 2026 is still open/,
   });
-  t.equal(queries().filter(({ args: [query] }) => Object(query).kind === "periodReport").length, 1);
+  t.equal(queries().filter(({ args: [query] }) => Object.is(query, buildPeriodReport)).length, 1);
 });
 
 t.test("the preview of a close doesn't give the length of a shortened list as the number of gaps", async (t) => {

@@ -20,7 +20,7 @@ t.test("`checkpoints --keys` lists the key that each member signs with, and fail
   const deadAddress = `127.0.0.1:${(await freePorts(1, "127.0.0.1"))(1).rest}`;
   const run = (server: string, ...nodes: MemberView[]) => {
     for (const [place, { backend }] of [one, two].entries()) {
-      backend.answer = (query) => world.query(query);
+      backend.world = world;
       backend.view = { ...backend.view, nodeId: place + 1, nodes };
     }
     return folio(`checkpoints --keys --server ${server}`);

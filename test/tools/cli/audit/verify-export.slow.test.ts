@@ -3,8 +3,14 @@ import fc from "fast-check";
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { nextLink, withLinks, withoutLinks } from "../../../../src/sequence/machine/audit/hash-link.js";
-import type { QueryAnswer } from "../../../../src/sequence/query.js";
-import type { ChainHead } from "../../../../src/sequence/query-types/audit.js";
+import {
+  type Absent,
+  type ChainHead,
+  type ExportPage,
+  exportRecords,
+  isAbsent,
+  listCheckpoints,
+} from "../../../../src/sequence/public/queries.js";
 import type { SignedCheckpoint } from "../../../../src/tools/verify/checkpoint.js";
 import { ExportCheck, type ExportReport } from "../../../../src/tools/verify/export.js";
 import { type ArbitraryEntry, arbitraryEntry } from "../../../sequence/arbitrary-entries.js";
@@ -36,8 +42,8 @@ async function exported(
 ): Promise<string[]> {
   const lines: string[] = [];
   for (let after: number | undefined = 0; after !== undefined; ) {
-    const page: QueryAnswer<"export"> = await world.query({ kind: "export", prefix, ...times, after, until: 0 });
-    if (page.kind !== "export") return lines;
+    const page: ExportPage | Absent = await world.query(exportRecords, { prefix, ...times, after, until: 0 });
+    if (isAbsent(page)) return lines;
     lines.push(...page.lines);
     after = page.next;
   }
@@ -45,8 +51,8 @@ async function exported(
 }
 
 async function checkpointOf(world: NumberingWorld, prefix: string): Promise<SignedCheckpoint[]> {
-  const answer = await world.query({ kind: "checkpoints", prefix, after: "", limit: 1 });
-  if (answer.kind === "absent") return [];
+  const answer = await world.query(listCheckpoints, { prefix, after: "", limit: 1 });
+  if (isAbsent(answer)) return [];
   const { heads, earlier } = answer;
   const signed = (head: ChainHead) => ({ ...head, clusterId: "c", time: "", publicKey: "" });
   return heads.map((head, place) => ({ ...signed(head), earlier: earlier.map(signed)[place] }));

@@ -31,8 +31,7 @@ t.test("folio keys prints only the new key to stdout, and can update an existing
 });
 
 t.test("folio reads the key from stdin, so it doesn't appear in the process list", async (t) => {
-  const { backend, url } = await restNode(t);
-  backend.answer = async () => ({ kind: "keyHolders", holders: [] });
+  const { url } = await restNode(t);
   const keys = `keys list --server ${url} --api-key - -o json`;
   t.match(await folioProcess(keys, {}, { input: "admin-key\n" }), { code: 0, stdout: /"callers":\s*\[\]/ });
   t.match(await folioProcess(keys, {}, { input: "" }), { code: 2, stderr: /reads the key from standard input/ });

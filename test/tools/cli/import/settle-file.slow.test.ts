@@ -115,9 +115,9 @@ t.test("a reused number is never taken from its new document", async (t) => {
 t.test("a number that is reused between the check and the change is rejected, and named", async (t) => {
   let meanwhile: (() => Promise<unknown>) | undefined;
   const { post, run, states, settle } = await startNode(t, (real) => ({
-    query: async (query, consistency) => {
-      const answer = await real.query(query, consistency);
-      if ("fullNumber" in query && query.fullNumber === "INV-2") {
+    query: async (query, fields, consistency) => {
+      const answer = await real.query(query, fields, consistency);
+      if (Object(fields).fullNumber === "INV-2") {
         const work = meanwhile;
         meanwhile = undefined;
         await work?.();
@@ -143,10 +143,10 @@ t.test("a long file takes several calls, and a run that fails halfway says how t
       if (command.kind === "confirm") confirms++;
       return real.propose(command);
     },
-    query: (query, consistency) =>
+    query: (query, fields, consistency) =>
       confirms === 1000
         ? Promise.reject(new Problem("RATE_LIMIT_EXCEEDED", "too many"))
-        : real.query(query, consistency),
+        : real.query(query, fields, consistency),
   }));
   await post("/batch/INV", { count: 1000 });
   const outcome = await run(`confirm INV --number-column first --last-column last --write --deadline ${WAIT_MS}`, [
@@ -319,12 +319,14 @@ t.test("the preview lists each sheet's ranges, which show a footer that looks li
 t.test("a file waits for a rate limit, unless that would exceed --deadline", async (t) => {
   const limited = new Set<unknown>();
   const { post, command, save, run, states } = await startNode(t, (real) => ({
-    query: (query, consistency) =>
-      "fullNumber" in query && limited.delete(query.fullNumber)
+    query: (query, fields, consistency) =>
+      limited.delete(Object(fields).fullNumber)
         ? Promise.reject(
-            new Problem("RATE_LIMIT_EXCEEDED", "too many", { retryAfterMs: query.fullNumber === "INV-3" ? 60_000 : 1 }),
+            new Problem("RATE_LIMIT_EXCEEDED", "too many", {
+              retryAfterMs: Object(fields).fullNumber === "INV-3" ? 60_000 : 1,
+            }),
           )
-        : real.query(query, consistency),
+        : real.query(query, fields, consistency),
   }));
   limited.add("INV-2").add("INV-3").add("N-6");
   await post("/sequences/N", { format_template: "N-{SEQ}" });

@@ -6,7 +6,6 @@ import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../../cluster/free-ports.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
 import { fetch, once, serves, until, WAIT_MS } from "../../../cluster/harness/wait.js";
-import { definition } from "../../../server/api/harness/scripted-backend.js";
 import { NO_CHOSEN_ZONE } from "../../../support/node-config.js";
 import { restNode } from "../harness/command-line.js";
 
@@ -65,8 +64,8 @@ t.test(
   { skip },
   async (t) => {
     const { backend, url } = await restNode(t);
-    const named = { ...definition, template: "{PREFIX}/a rather long name of the whole department/{SEQ:6}" };
-    backend.answer = async () => ({ kind: "definitions", definitions: [named], next: undefined });
+    const named = { template: "{PREFIX}/a rather long name of the whole department/{SEQ:6}" };
+    backend.world.configured("SG", named);
     const table = await printed(90, `config list --server ${url}`);
     t.match(table[3], /^│ SG +│ \{PREFIX\}\/a rather.*… │/);
     t.match(table.at(-2), /^Not shown: .*VERSION/);

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
+import { tryDefinitions } from "../../../../src/sequence/public/queries.js";
 import { groupNotes } from "../../../../src/tools/cli/base/sequence-outcomes.js";
 import { WRITE } from "../harness/import-fixture.js";
 import { BY_COMPANY, tenantOffice } from "../harness/tenant-office.js";
@@ -101,9 +102,10 @@ t.test("--update-copies plans all copies in one call, and shows each its own pla
   world.configured("c:INV", { description: "new" });
   const plans: string[][] = [];
   const query = world.query.bind(world);
-  world.query = (asked) => {
-    if ("commands" in asked) plans.push((asked.commands as readonly { prefix: string }[]).map(({ prefix }) => prefix));
-    return query(asked);
+  world.query = (asked, fields) => {
+    if (Object.is(asked, tryDefinitions))
+      plans.push((fields as readonly { prefix: string }[]).map(({ prefix }) => prefix));
+    return query(asked, fields);
   };
   const { stdout } = await script("config set INV --description new --update-copies --dry-run -o json");
   t.match(JSON.parse(stdout).sequences, [

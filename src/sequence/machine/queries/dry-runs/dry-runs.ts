@@ -1,27 +1,30 @@
+import type { ConfigureDryRun } from "../../../change-advice.js";
 import type { Configure } from "../../../command.js";
+import type { Import, Imported } from "../../../commands/import.js";
 import type { ScopeValues } from "../../../definition/template/template.js";
 import { upcomingNumbers } from "../../../draws/next-draw.js";
 import { SOME_SCOPE } from "../../../format/typos.js";
-import type { Found, Query } from "../../../query.js";
-import type { ConfigureDryRun } from "../../../query-types/dry-runs.js";
-import type { Sequence } from "../../../state/ledger.js";
-import { dryRun, dryRunCorrection, dryRunImport, type ScratchRows } from "../../dry-run.js";
+import type { Refused } from "../../../refusal.js";
+import { dryRun, dryRunImport, type ScratchRows } from "../../dry-run.js";
 import type { Reading } from "../../reading.js";
+import { type Absent, isAbsent, sequenceOf } from "../existence.js";
 import { scopesToWatch, watchNextNumbers } from "./moved-numbers.js";
 import { readResetCounters } from "./reset-counters.js";
-import { checkCorrection } from "./text-checks.js";
 
 const PREVIEWED_NUMBERS = 3;
 /** The definitions that are tried without a pause: a few milliseconds. */
 const COMMANDS_PER_SLICE = 25;
 
-/** Tries the changes in order. Each sees the earlier ones, and each sequence is shown as of one moment. */
-export async function tryDefinitions(reading: Reading, query: Query<"dryRun">): Promise<Found<"dryRun">> {
+/** Tries the changes in order, without proposing them. Each sees the earlier ones, and each sequence is shown as of one moment. */
+export async function tryDefinitions(
+  reading: Reading,
+  commands: readonly Configure[],
+): Promise<readonly ConfigureDryRun[]> {
   const sample = { count: PREVIEWED_NUMBERS, isSample: true };
   const context = reading.commandContext();
   const written: ScratchRows = new Map();
   const outcomes: ConfigureDryRun[] = [];
-  for (const slice of slicesOf(query.commands)) {
+  for (const slice of slicesOf(commands)) {
     if (outcomes.length > 0) await reading.pause();
     const watched = new Map<Configure, readonly ScopeValues[]>();
     for (const command of slice) {
@@ -38,7 +41,7 @@ export async function tryDefinitions(reading: Reading, query: Query<"dryRun">): 
     );
     outcomes.push(...tried);
   }
-  return { kind: "dryRun", outcomes };
+  return outcomes;
 }
 
 /**
@@ -57,16 +60,13 @@ function* slicesOf(commands: readonly Configure[]): Generator<readonly Configure
   }
 }
 
-export function tryImport(reading: Reading, { kind, commands }: Query<"importDryRun">): Found<"importDryRun"> {
-  const context = reading.commandContext();
-  return { kind, results: reading.withRows((rows) => dryRunImport(rows, commands, context)) };
-}
-
-export async function tryCorrection(
+/** A dry run of an import. All commands are for the sequence `prefix`. */
+export function tryImport(
   reading: Reading,
-  sequence: Sequence,
-  { kind, command }: Query<"correction">,
-): Promise<Found<"correction">> {
-  const result = reading.withRows((rows) => dryRunCorrection(rows, command, reading.commandContext()));
-  return { kind, result, ...(await checkCorrection(reading, sequence, command)) };
+  { prefix, commands }: { prefix: string; commands: readonly Import[] },
+): readonly (Imported | Refused)[] | Absent {
+  const sequence = sequenceOf(reading, prefix, { orShared: true });
+  if (isAbsent(sequence)) return sequence;
+  const context = reading.commandContext();
+  return reading.withRows((rows) => dryRunImport(rows, commands, context));
 }

@@ -1,4 +1,5 @@
 import type { CommandContext } from "../../../apply-context.js";
+import { MOVING_SETTINGS, type MovedNumber } from "../../../change-advice.js";
 import type { Configure } from "../../../command.js";
 import { type Definition, isSameValue } from "../../../definition/definition.js";
 import { periodOf } from "../../../definition/period.js";
@@ -6,7 +7,6 @@ import type { ScopeValues } from "../../../definition/template/template.js";
 import { localDate } from "../../../definition/time-zone.js";
 import { standingOf, upcomingNumbers } from "../../../draws/next-draw.js";
 import { SOME_SCOPE } from "../../../format/typos.js";
-import { MOVING_SETTINGS, type MovedNumber } from "../../../query-types/dry-runs.js";
 import { scopeValuesOf, seriesFields } from "../../../state/series-identity.js";
 import { seriesRangeIn } from "../../codec/row-keys.js";
 import { seriesOfRow } from "../../codec/rows.js";

@@ -40,8 +40,16 @@ interface Rival {
   spellings?: readonly Spelling[];
 }
 
-/** Finds what a tax portal would reject or merge (format/portals.ts). An instance serves one query. */
-export class PortalCheck {
+/** For each definition: what a tax portal would reject or merge (format/portals.ts) if all of them were in force. */
+export function findPortalWarnings(
+  reading: Reading,
+  definitions: readonly Definition[],
+): Promise<readonly PortalWarnings[]> {
+  return new PortalCheck(reading).check(definitions);
+}
+
+/** An instance serves one query. */
+class PortalCheck {
   readonly #reading: Reading;
   readonly #rivalsByTenant = new Map<string, readonly Rival[]>();
   #work = 0;

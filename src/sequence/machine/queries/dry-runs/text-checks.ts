@@ -1,13 +1,12 @@
-import type { CorrectDate } from "../../../commands/correct-date.js";
+import type { CorrectDate, DateCorrected } from "../../../commands/correct-date.js";
+import type { Import } from "../../../commands/import.js";
 import { type CivilDate, civilFromDays, daysFromCivil, parseCivilDate } from "../../../definition/civil-date.js";
 import { lettersOf } from "../../../definition/definition-template.js";
 import { periodEndDays, periodStartDays } from "../../../definition/period.js";
 import { dateText } from "../../../definition/template/date-tokens.js";
 import { resolveDrawTarget } from "../../../draws/select-series.js";
-import type { Found, Query } from "../../../query.js";
-import type { OtherText } from "../../../query-types/dry-runs.js";
-import type { FoundNumber } from "../../../query-types/numbers.js";
-import { isRefused } from "../../../refusal.js";
+import type { FoundNumber } from "../../../found-number.js";
+import { isRefused, type Refused } from "../../../refusal.js";
 import { drawnAfter, drawnBefore } from "../../../report/between.js";
 import { hasSlot, runFrom } from "../../../slots/slots.js";
 import type { Sequence } from "../../../state/ledger.js";
@@ -15,7 +14,9 @@ import { normalizedScope } from "../../../state/normalize.js";
 import type { Series } from "../../../state/series.js";
 import { seriesFields } from "../../../state/series-identity.js";
 import { replaceSlots, type SlotRange, within } from "../../../state/slot-ranges.js";
+import { dryRunCorrection } from "../../dry-run.js";
 import type { Reading } from "../../reading.js";
+import { type Absent, isAbsent, sequenceOf } from "../existence.js";
 import { allRuns } from "../gaps/duplicates.js";
 import { numbersAt } from "../numbers/number-search.js";
 import { SlotHistory, type SlotUse } from "../slots/slot-history.js";
@@ -28,15 +29,26 @@ type Texts = Pick<SlotUse, "definition" | "date" | "scope">;
 /** How many void or released numbers are passed over in search of a neighbour. */
 const NEIGHBOURS_MAX = 100;
 
+/** Two texts for one slot. */
+interface OtherText {
+  /** The index of the command that lists the number. */
+  readonly command: number;
+  readonly listed: string;
+  readonly other: string;
+  /** Why the two full numbers differ although they have the same counter. */
+  readonly differsIn: "date" | "scope" | "format";
+}
+
 /**
  * Finds a listed number whose counter was already issued, or listed earlier, with a different text. Apply only
  * compares counters, so it would treat that number as already imported and drop it.
  */
 export async function findOtherText(
   reading: Reading,
-  sequence: Sequence,
-  { prefix, commands }: Query<"otherText">,
-): Promise<OtherText | undefined> {
+  { prefix, commands }: { prefix: string; commands: readonly Import[] },
+): Promise<OtherText | undefined | Absent> {
+  const sequence = sequenceOf(reading, prefix, { orShared: true });
+  if (isAbsent(sequence)) return sequence;
   const { definition, template } = sequence;
   const history = new SlotHistory(reading);
   const listedBySeries = new Map<string, (SlotRange & Texts)[]>();
@@ -97,15 +109,34 @@ function compareTexts(
   return { listed: reading.renderer(listed)(counter), other: reading.renderer(other)(counter), differsIn };
 }
 
+interface Inconsistencies {
+  /** The text that the number would have had on the new date, if that is another. */
+  readonly textOnDate: string | undefined;
+  /** In a chronological sequence: the previous or next number, if the new date would be out of order with it. */
+  readonly passed: readonly FoundNumber[];
+}
+
+export interface TriedCorrection extends Inconsistencies {
+  readonly result: DateCorrected | Refused;
+}
+
+/** A dry run of a date correction, and what would look wrong after it. */
+export async function tryCorrection(reading: Reading, command: CorrectDate): Promise<TriedCorrection | Absent> {
+  const sequence = sequenceOf(reading, command.prefix);
+  if (isAbsent(sequence)) return sequence;
+  const result = reading.withRows((rows) => dryRunCorrection(rows, command, reading.commandContext()));
+  return { result, ...(await checkCorrection(reading, sequence, command)) };
+}
+
 /**
  * Finds what would look inconsistent after a date correction: a number whose text shows another date, or neighbouring
  * numbers whose dates would be out of order.
  */
-export async function checkCorrection(
+async function checkCorrection(
   reading: Reading,
   { definition }: Sequence,
   command: CorrectDate,
-): Promise<Pick<Found<"correction">, "textOnDate" | "passed">> {
+): Promise<Inconsistencies> {
   const { prefix, epoch, counter } = command;
   const date = parseCivilDate(command.documentDate);
   if (date === undefined) return { textOnDate: undefined, passed: [] };

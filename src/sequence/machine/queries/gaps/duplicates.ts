@@ -1,7 +1,7 @@
 import { StoredFills, Segment as StoredRun } from "../../../../generated/folio/sequence/v1/sequence.js";
+import type { FormattedNumber } from "../../../audit-trail.js";
 import { mayShareTexts } from "../../../definition-checks/uniqueness.js";
 import type { NumberSlot } from "../../../format/parse.js";
-import type { FormattedNumber } from "../../../query-types/audit.js";
 import type { Run, Series, SeriesRef } from "../../../state/series.js";
 import { sizeOf } from "../../../state/slot-ranges.js";
 import { epochOfFills, epochOfRow, fillsRange, runsRange, seriesKey, seriesRange } from "../../codec/row-keys.js";

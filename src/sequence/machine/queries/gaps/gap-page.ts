@@ -1,9 +1,9 @@
-import type { Query } from "../../../query.js";
-import type { Gap, GapCursor, GapPosition } from "../../../query-types/gaps.js";
 import type { Series } from "../../../state/series.js";
+import type { SlotState } from "../../../state/slot-states.js";
 import { ANY, isPattern, localName, tenantOf, withTenant } from "../../../tenants.js";
 import { definitionKey, definitionRange, prefixOfKey } from "../../codec/row-keys.js";
 import type { Reading } from "../../reading.js";
+import type { Gap } from "./gap.js";
 
 /**
  * A page ends after this many stretches (consecutive slots in the same state), even without a gap. Its `next` continues
@@ -16,13 +16,49 @@ export const SEQUENCE_COST = 50;
 export const LOOKUP_COST = 10;
 const ROWS_PER_SCAN = 200;
 
+export interface GapSearch {
+  /** A sequence or a pattern. */
+  readonly prefix: string;
+  /** The previous page's `next`. */
+  readonly after: GapCursor | undefined;
+  readonly limit: number;
+  readonly states: readonly SlotState[];
+  /** Only the series that share a day with this period. */
+  readonly period?: string | undefined;
+  /**
+   * Lists issued numbers instead, draw by draw: those drawn in this time (ms since the epoch, inclusive / exclusive)
+   * and never confirmed. If the caller confirms every number that it uses, these are the ones that it lost. Numbers
+   * with a `DocumentOwner` are left out, unless `withOwned` is set.
+   */
+  readonly unconfirmed?: {
+    readonly since: number;
+    readonly before: number;
+    readonly withOwned?: boolean;
+    readonly onlyAttempts?: boolean;
+  };
+}
+
+/** Where a page ended. */
+export interface GapCursor {
+  readonly prefix: string;
+  /** undefined: after the whole sequence. */
+  readonly position: GapPosition | undefined;
+}
+
+export interface GapPosition {
+  readonly period: string;
+  readonly scopeKey: string;
+  readonly epoch: number;
+  readonly counter: number;
+}
+
 /** One page of gaps or unconfirmed numbers. All sequences of a pattern share its limits. */
 export class GapPage {
   readonly gaps: Gap[] = [];
   /** The work done for this page so far, counted in stretches. */
   work = 0;
 
-  constructor(readonly query: Query<"gaps">) {}
+  constructor(readonly query: GapSearch) {}
 
   get isFull(): boolean {
     return this.gaps.length >= this.query.limit || this.work >= STRETCHES_PER_PAGE;

@@ -1,24 +1,34 @@
-import { declaresUnused } from "../../../definition-checks/profiles.js";
-import type { Found, Query } from "../../../query.js";
-import type { Gap, GapPosition } from "../../../query-types/gaps.js";
-import { runFrom } from "../../../slots/slots.js";
 import type { Series } from "../../../state/series.js";
-import { sizeOf } from "../../../state/slot-ranges.js";
+import { isPattern } from "../../../tenants.js";
 import type { Reading } from "../../reading.js";
+import { type Absent, absent, exists } from "../existence.js";
 import { epochsOf, seriesInPeriod, seriesOf } from "../slots/series-scan.js";
-import type { SlotUse } from "../slots/slot-history.js";
 import { eachStretchList, type SlotScan, type Stretch, startSlotScan } from "../slots/stretches.js";
-import { counterAfter, fillPage, GapPage, LOOKUP_COST } from "./gap-page.js";
+import { type Gap, gapOf, mustDeclareUnused } from "./gap.js";
+import {
+  counterAfter,
+  fillPage,
+  type GapCursor,
+  GapPage,
+  type GapPosition,
+  type GapSearch,
+  LOOKUP_COST,
+} from "./gap-page.js";
 import { addUnconfirmed } from "./unconfirmed-scan.js";
 
-/** Reads a page of gaps, or of unconfirmed numbers. */
-export async function listGaps(reading: Reading, query: Query<"gaps">): Promise<Found<"gaps">> {
+/** A page of the slots that no document carries, or of unconfirmed numbers, in the order of their series and counters. */
+export async function listGaps(
+  reading: Reading,
+  query: GapSearch,
+): Promise<{ readonly gaps: readonly Gap[]; readonly next: GapCursor | undefined } | Absent> {
+  if (!isPattern(query.prefix) && !exists(reading, query.prefix)) return absent(reading, query.prefix);
   const page = new GapPage(query);
   const scan = startSlotScan(reading);
   const add = query.unconfirmed === undefined ? addGaps : addUnconfirmed;
   const next = await fillPage(reading, page, (prefix, after) => add(scan, page, prefix, after));
-  return { kind: "gaps", gaps: page.gaps, next };
+  return { gaps: page.gaps, next };
 }
+listGaps.isLong = () => true;
 
 /**
  * Adds a sequence's numbers that no document uses, with who caused each gap, when and why.
@@ -87,54 +97,4 @@ async function* seriesOfPage(
   });
   for await (const series of seriesInPeriod(counting, definition, { period, after }))
     yield* epochsOf(reading, series, after);
-}
-
-/** Describes a stretch as a gap: its full numbers, its draw, and the commands that made it one. */
-export async function gapOf(
-  scan: SlotScan,
-  series: Series,
-  { first, last, step, state, mark, passing }: Stretch,
-): Promise<Gap> {
-  const { reading, history } = scan;
-  const { prefix, period, scopeKey, epoch } = series;
-  const slots = { prefix, period, scopeKey, epoch, first, last, count: sizeOf({ first, last, step }), state };
-  const isDeclared = mustDeclareUnused(reading, prefix);
-  const withoutTexts = {
-    ...slots,
-    numbers: undefined,
-    draw: undefined,
-    changes: passing === undefined ? [] : [await history.causeOf(series, passing)],
-  };
-  if (mark === undefined && !isDeclared) return withoutTexts;
-  const use = await (mark === undefined ? importAfter(scan, series, first) : history.latestUse(series, first));
-  if (use === undefined) return withoutTexts;
-  const render = reading.renderer(use);
-  // The last change must be the gap's cause, and a void number's date may have been corrected since.
-  const changes = use.changes.slice(0, use.changes.findLastIndex(({ kind }) => kind !== "dateCorrected") + 1);
-  return {
-    ...withoutTexts,
-    numbers: { first: render(first), last: render(last) },
-    ...(mark !== undefined && { draw: use.draw, changes }),
-    ...(isDeclared && use.draw.kind === "takenOver" && { listedOn: use.date }),
-  };
-}
-
-/** Whether the sequence's profile requires unused numbers to be reported to the tax authority. */
-function mustDeclareUnused(reading: Reading, prefix: string): boolean {
-  const sequence = reading.tables.sequence(prefix);
-  return sequence !== undefined && declaresUnused(sequence.definition);
-}
-
-/**
- * The number that follows a skipped slot, if it was imported: the list then left that slot out. Returns undefined for
- * slots before the series' first number, since the list merely starts after those.
- */
-async function importAfter(
-  { reading, history }: SlotScan,
-  series: Series,
-  skipped: number,
-): Promise<SlotUse | undefined> {
-  const [first, next] = [0, skipped].map((counter) => runFrom(reading.tables, series, counter)?.first);
-  const use = next === undefined || next === first ? undefined : await history.latestUse(series, next);
-  return use?.draw.kind === "takenOver" ? use : undefined;
 }

@@ -1,5 +1,4 @@
 import type { Definition } from "../../../definition/definition.js";
-import type { Gap, GapPosition } from "../../../query-types/gaps.js";
 import { runFrom } from "../../../slots/slots.js";
 import { ATTEMPT_PREFIX, isAttemptId } from "../../../state/normalize.js";
 import type { NumberRange, Series } from "../../../state/series.js";
@@ -10,7 +9,8 @@ import type { Reading } from "../../reading.js";
 import { epochsOf, seriesOf } from "../slots/series-scan.js";
 import { documentDate } from "../slots/slot-history.js";
 import { eachStretchList, type SlotScan, type Stretch } from "../slots/stretches.js";
-import { counterAfter, type GapPage, LOOKUP_COST } from "./gap-page.js";
+import type { Gap } from "./gap.js";
+import { counterAfter, type GapPage, type GapPosition, LOOKUP_COST } from "./gap-page.js";
 import { countersDrawnIn } from "./recent-draws.js";
 
 // Lists numbers that are still `issued`, one entry per draw. Imported numbers are left out: another system issued them.

@@ -1,8 +1,10 @@
-import type { Found, Query } from "../../../query.js";
-import type { SeriesCount } from "../../../query-types/gaps.js";
+import type { FormattedNumber } from "../../../audit-trail.js";
 import type { Series, SeriesRef } from "../../../state/series.js";
 import { sizeOf } from "../../../state/slot-ranges.js";
+import type { SlotState } from "../../../state/slot-states.js";
+import { isPattern } from "../../../tenants.js";
 import type { Reading } from "../../reading.js";
+import { type Absent, absent, exists } from "../existence.js";
 import { isSameSeries, selectedSeries } from "../slots/series-scan.js";
 import { eachStretchList, type SlotScan, startSlotScan } from "../slots/stretches.js";
 import { RepeatedNumberSearch, type RepeatedNumbers } from "./duplicates.js";
@@ -12,8 +14,37 @@ import { LOOKUP_COST, SEQUENCE_COST, STRETCHES_PER_PAGE } from "./gap-page.js";
 const RESTART_COST = 200 * LOOKUP_COST;
 const NUMBERS_SHOWN = 5;
 
+interface Validation {
+  /** undefined: all sequences. */
+  readonly prefix: string | undefined;
+  readonly after: SeriesRef | undefined;
+  /** The number of series per page. */
+  readonly limit: number;
+  /** Only series that issued a number twice. */
+  readonly onlyRepeated?: boolean;
+  /** The page ends after a limited amount of work, even if it is still empty. */
+  readonly mayEndEarly?: boolean;
+}
+
+export interface SeriesCount extends SeriesRef {
+  readonly epoch: number;
+  /** The lowest and highest slot so far; undefined if there are none. */
+  readonly first: number | undefined;
+  readonly last: number | undefined;
+  readonly states: Readonly<Record<Exclude<SlotState, "unreached">, number>>;
+  /** Violated invariants, as sentences. */
+  readonly problems: readonly string[];
+  /** Numbers that were issued twice without a release in between. */
+  readonly repeated: readonly FormattedNumber[];
+}
+
 /** Counts each series' slots by state, and checks that every slot has exactly one. */
-export async function validate(reading: Reading, query: Query<"validation">): Promise<Found<"validation">> {
+export async function validateSeries(
+  reading: Reading,
+  query: Validation,
+): Promise<{ readonly series: readonly SeriesCount[]; readonly next: SeriesRef | undefined } | Absent> {
+  const { prefix } = query;
+  if (prefix !== undefined && !isPattern(prefix) && !exists(reading, prefix)) return absent(reading, prefix);
   const scan = startSlotScan(reading);
   const search = new RepeatedNumberSearch(reading, scan.history);
   const counts: SeriesCount[] = [];
@@ -21,7 +52,7 @@ export async function validate(reading: Reading, query: Query<"validation">): Pr
   let previous: Series | undefined;
   const endAfter = (last: SeriesRef | undefined) => {
     const next = last && { prefix: last.prefix, period: last.period, scopeKey: last.scopeKey };
-    return { kind: "validation", series: counts, next } as const;
+    return { series: counts, next };
   };
   for await (const series of selectedSeries(reading, query)) {
     // The cursor has no epoch, so a page must not end between two epochs of a series.
@@ -37,6 +68,7 @@ export async function validate(reading: Reading, query: Query<"validation">): Pr
   }
   return endAfter(undefined);
 }
+validateSeries.isLong = () => true;
 
 async function countOf(
   scan: SlotScan,

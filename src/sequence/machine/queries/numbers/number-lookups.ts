@@ -1,11 +1,10 @@
 import type { NumberSlot } from "../../../format/parse.js";
-import type { Query } from "../../../query.js";
-import type { FoundNumber } from "../../../query-types/numbers.js";
+import type { FoundNumber } from "../../../found-number.js";
 import { isOneSequence } from "../../../tenants.js";
 import type { Reading } from "../../reading.js";
 import { SlotHistory } from "../slots/slot-history.js";
 import { UnchangedSlots } from "../slots/unchanged-slots.js";
-import { findNumber, numbersAt, slotsOf, toNumbers } from "./number-search.js";
+import { findDraws, numbersAt, slotsOf, type TextSearch, toNumbers } from "./number-search.js";
 
 type Numbers = readonly FoundNumber[];
 
@@ -20,24 +19,24 @@ export class NumberLookups {
   #shared: SlotHistory | undefined;
 
   /** Finds the draws of a full number. @throws StorageFailure when the state cannot be read */
-  find(reading: Reading, query: Query<"number">): Promise<Numbers> {
+  find(reading: Reading, query: TextSearch): Promise<Numbers> {
     const { prefix, fullNumber } = query;
-    if (prefix === undefined || !isOneSequence(prefix)) return findNumber(reading, new SlotHistory(reading), query);
+    if (prefix === undefined || !isOneSequence(prefix)) return findDraws(reading, new SlotHistory(reading), query);
     const unchanged = this.#findUnchanged(reading, prefix, fullNumber);
     if (unchanged !== undefined) return Promise.resolve(unchanged);
-    return this.#withSharedHistory(reading, (history) => findNumber(reading, history, query));
+    return this.#withSharedHistory(reading, (history) => findDraws(reading, history, query));
   }
 
   /** Finds the draws of a slot. @throws StorageFailure when the state cannot be read */
   findSlot(
     reading: Reading,
-    { prefix, maxDraws }: Pick<Query<"counter">, "prefix" | "maxDraws">,
+    { prefix, maxDraws }: { readonly prefix: string; readonly maxDraws?: number },
     slot: NumberSlot,
   ): Promise<Numbers> {
     return this.#withSharedHistory(reading, (history) => numbersAt(reading, history, prefix, slot, maxDraws));
   }
 
-  /** @returns what `findNumber` would; undefined if only that can tell */
+  /** @returns what `findDraws` would; undefined if only that can tell */
   #findUnchanged(reading: Reading, prefix: string, fullNumber: string): Numbers | undefined {
     const [slot, other] = slotsOf(reading, prefix, fullNumber);
     if (slot === undefined || other !== undefined || fullNumber !== fullNumber.normalize("NFC")) return undefined;

@@ -1,8 +1,7 @@
 import type { AuditRecord } from "../../../audit-trail.js";
 import type { Definition } from "../../../definition/definition.js";
 import { isSameSlot, type NumberSlot, readNumber, slotsOfNumber, wrongCheckTest } from "../../../format/parse.js";
-import type { Query } from "../../../query.js";
-import { FOUND_MAX, type FoundNumber } from "../../../query-types/numbers.js";
+import { FOUND_MAX, type FoundNumber } from "../../../found-number.js";
 import { compareMessageIds } from "../../../report/records.js";
 import type { SlotState } from "../../../state/slot-states.js";
 import { ANY, isOneSequence, selects, tenantOf } from "../../../tenants.js";
@@ -16,10 +15,18 @@ import { documentDate, type SlotHistory, type SlotUse } from "../slots/slot-hist
 const FORMER_VERSIONS_MAX = 100;
 const ANY_WIDTH = { widthLeast: 1, widthMost: 16 };
 
-export async function findNumber(
+export interface TextSearch {
+  readonly fullNumber: string;
+  /** A prefix or pattern; undefined searches every sequence that could produce the text. */
+  readonly prefix: string | undefined;
+  /** Return only this many of the number's newest draws; absent: all. */
+  readonly maxDraws?: number;
+}
+
+export async function findDraws(
   reading: Reading,
   history: SlotHistory,
-  { fullNumber, prefix, maxDraws }: Query<"number">,
+  { fullNumber, prefix, maxDraws }: TextSearch,
 ): Promise<readonly FoundNumber[]> {
   const numbers: FoundNumber[] = [];
   // Numbers are stored in NFC, except those from before texts were normalized.
@@ -34,7 +41,7 @@ export async function findNumber(
 }
 
 /** The slots that the text can name in the selected sequences, whether or not they were drawn. */
-export async function slotsNamed(reading: Reading, { fullNumber, prefix: pattern }: Query<"number">) {
+export async function slotsNamed(reading: Reading, { fullNumber, prefix: pattern }: TextSearch) {
   const text = fullNumber.normalize("NFC");
   const slots: (NumberSlot & { readonly prefix: string })[] = [];
   for (const prefix of (await candidates(reading, text, pattern)).slice(0, FOUND_MAX)) {
@@ -50,7 +57,7 @@ export async function slotsNamed(reading: Reading, { fullNumber, prefix: pattern
  */
 export async function sequenceWithOtherCheck(
   reading: Reading,
-  { fullNumber, prefix: pattern }: Query<"number">,
+  { fullNumber, prefix: pattern }: TextSearch,
 ): Promise<string | undefined> {
   const { tables } = reading;
   const text = fullNumber.normalize("NFC");

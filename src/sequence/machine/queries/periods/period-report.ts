@@ -3,12 +3,11 @@ import { daysFromCivil } from "../../../definition/civil-date.js";
 import { closingIn, type Days, daysOfPeriod } from "../../../definition/closed-periods.js";
 import type { Definition } from "../../../definition/definition.js";
 import type { NumberSlot } from "../../../format/parse.js";
-import type { Found, Query } from "../../../query.js";
-import { documentOf } from "../../../query-types/numbers.js";
+import { documentOf } from "../../../found-number.js";
 import { type Calendar, RecordDays, toCalendar } from "../../../report/calendar.js";
 import { PeriodRecords } from "../../../report/period-records.js";
 import { type ExportedRecord, monthText, readDay, type SeriesName, seriesId } from "../../../report/records.js";
-import { type ReportLookups, writeReport } from "../../../report/report.js";
+import { type ReportLists, type ReportLookups, writeReport } from "../../../report/report.js";
 import type { Sequence } from "../../../state/ledger.js";
 import { newSeries, type Series, type SeriesRef } from "../../../state/series.js";
 import { indexFrom, within } from "../../../state/slot-ranges.js";
@@ -16,24 +15,32 @@ import type { MonthIndex } from "../../audit/month-index.js";
 import { seriesKey } from "../../codec/row-keys.js";
 import { seriesOfRow } from "../../codec/rows.js";
 import type { Reading } from "../../reading.js";
+import { type Absent, isAbsent, type OrShared, sequenceOf, wasUsed } from "../existence.js";
 import { allRuns } from "../gaps/duplicates.js";
+import type { Caches } from "../queries.js";
 import { documentDate, SlotHistory } from "../slots/slot-history.js";
 
 // Reads what belongs to a period: its days, and its report.
 
 const LOOKUPS_PER_SLICE = 64;
 
-/**
- * Resolves a period's name to its days, and lists the sequence's calendars: the time zone, reset rule, fiscal year
- * and step that were in force from each record on.
- */
-export async function resolvePeriod(
+export interface FoundPeriod {
+  readonly definition: Definition;
+  /** undefined: the name isn't a period. */
+  readonly days: Days | undefined;
+  /** The time zone, reset rule, fiscal year and step that were in force from each record on, oldest first. */
+  readonly calendars: readonly Calendar[];
+}
+
+/** Resolves a period's name to its days, and lists the sequence's calendars. */
+export async function findPeriod(
   reading: Reading,
-  index: MonthIndex,
-  { definition, closings }: Sequence,
-  period: string,
-): Promise<Found<"period">> {
-  const { prefix } = definition;
+  { prefix, period, orShared }: OrShared & { prefix: string; period: string },
+  { months: index }: Caches,
+): Promise<FoundPeriod | Absent> {
+  const sequence = sequenceToClose(reading, prefix, orShared);
+  if (isAbsent(sequence)) return sequence;
+  const { definition, closings } = sequence;
   const changed = calendarChanges(reading, definition);
   const records: ExportedRecord[] = [];
   if (changed.length > 1) await index.read(reading, prefix, {}, (read) => records.push(...read));
@@ -49,11 +56,15 @@ export async function resolvePeriod(
   const [first, last] = ["first_day", "last_day"].map((field) => closing && readDay(closing, field));
   const isClosed = first !== undefined && last !== undefined && closingIn(closings, { first, last }) !== undefined;
   return {
-    kind: "period",
     definition,
     calendars,
     days: isClosed ? { first, last } : daysOfPeriod(definition, period),
   };
+}
+
+/** Closing a period doesn't recreate a deleted sequence, so the queries that prepare a close mustn't find one either. */
+function sequenceToClose(reading: Reading, prefix: string, orShared = false): Sequence | Absent {
+  return sequenceOf(reading, prefix, { orShared: orShared && !wasUsed(reading, prefix) });
 }
 
 /** The first version of the definition, and each one that changed its calendar. */
@@ -70,14 +81,35 @@ function versionsOf(reading: Reading, definition: Definition): readonly Definiti
   return Array.from({ length: version }, (_, index) => reading.tables.definitionVersion(prefix, index + 1));
 }
 
+interface ReportScope extends OrShared {
+  readonly prefix: string;
+  readonly days: Days;
+  readonly calendars: readonly Calendar[];
+  /** The checkpoint's record and time (ms since the epoch). Later records are left out. */
+  readonly record: number;
+  readonly time: number;
+}
+
+interface BuiltReport {
+  readonly lists: ReportLists;
+  /** Where the records that prove the report begin, and when that entry was written (ms since the epoch). */
+  readonly firstRecord: number;
+  readonly firstRecordTime: number;
+  /** The given calendars, cut down to the time of those records. */
+  readonly calendars: Calendar[];
+  /** The latest earlier month that has records and isn't closed, YYYY-MM. */
+  readonly previousOpenMonth: string | undefined;
+}
+
 /** Builds a period's report from the audit records that affect its months. */
 export async function buildPeriodReport(
   reading: Reading,
-  index: MonthIndex,
-  sequence: Sequence,
-  query: Query<"periodReport">,
-): Promise<Found<"periodReport">> {
+  query: ReportScope,
+  { months: index }: Caches,
+): Promise<BuiltReport | Absent> {
   const { prefix, days, calendars, time } = query;
+  const sequence = sequenceToClose(reading, prefix, query.orShared);
+  if (isAbsent(sequence)) return sequence;
   const dates = new RecordDays(calendars);
   const records = new PeriodRecords(dates, days);
   let first: ExportedRecord | undefined;
@@ -96,7 +128,6 @@ export async function buildPeriodReport(
   // all, so the report's records then start at time 0.
   const since = first?.["record"] === 0 ? 0 : first === undefined ? time : Date.parse(String(first["time"]));
   return {
-    kind: "periodReport",
     lists,
     firstRecord: Number(first?.["record"] ?? query.record + 1),
     firstRecordTime: since,
@@ -104,6 +135,7 @@ export async function buildPeriodReport(
     previousOpenMonth: await previousOpenMonth(reading, index, sequence, days),
   };
 }
+buildPeriodReport.isLong = () => true;
 
 /** The latest month before the period that has records and isn't closed; undefined if there is none. */
 async function previousOpenMonth(

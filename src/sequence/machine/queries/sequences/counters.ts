@@ -1,4 +1,3 @@
-import type { Found, Query } from "../../../query.js";
 import { eachPrefix } from "../../audit/prefixes.js";
 import { seriesRange, seriesRangeIn } from "../../codec/row-keys.js";
 import { seriesOfRow } from "../../codec/rows.js";
@@ -7,20 +6,21 @@ import { seriesOf } from "../slots/series-scan.js";
 
 const ROWS_PER_SCAN = 100;
 
-export async function findAnyCounter(
+/** Whether a series of this prefix or pattern exists, in any period. With `scopeKey`, only those series count. */
+export async function hasCounter(
   reading: Reading,
-  { kind, prefix: pattern, scopeKey }: Query<"hasCounter">,
-): Promise<Found<"hasCounter">> {
+  { prefix: pattern, scopeKey }: { prefix: string; scopeKey?: string },
+): Promise<boolean> {
   for await (const prefix of eachPrefix(reading, pattern)) {
     if (scopeKey === undefined) {
-      for await (const _ of seriesOf(reading, prefix, undefined)) return { kind, hasCounter: true };
+      for await (const _ of seriesOf(reading, prefix, undefined)) return true;
     } else {
       for await (const period of periodsOf(reading, prefix)) {
-        if (reading.tables.series(prefix, period, scopeKey) !== undefined) return { kind, hasCounter: true };
+        if (reading.tables.series(prefix, period, scopeKey) !== undefined) return true;
       }
     }
   }
-  return { kind, hasCounter: false };
+  return false;
 }
 
 /** Reads one row of each period, however many sites it has. */
@@ -35,10 +35,11 @@ async function* periodsOf(reading: Reading, prefix: string): AsyncGenerator<stri
   }
 }
 
+/** The scope keys of a sequence's series that equal one of `like` in any letter case, each once. */
 export async function listScopeSpellings(
   reading: Reading,
-  { kind, prefix, like }: Query<"scopeSpellings">,
-): Promise<Found<"scopeSpellings">> {
+  { prefix, like }: { prefix: string; like: readonly string[] },
+) {
   const wanted = new Set(like.map((key) => key.toLowerCase()));
   const found = new Set<string>();
   let rowsRead = 0;
@@ -48,5 +49,6 @@ export async function listScopeSpellings(
     // The series of a deleted sequence still have rows, but the tables hide them.
     if (wanted.has(scopeKey.toLowerCase()) && reading.tables.series(prefix, period, scopeKey)) found.add(scopeKey);
   }
-  return { kind, scopeKeys: [...found], rowsRead };
+  return { scopeKeys: [...found], rowsRead };
 }
+listScopeSpellings.isLong = () => true;

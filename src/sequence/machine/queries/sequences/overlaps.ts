@@ -4,8 +4,6 @@ import { formatPattern, isSameFormat, NumbersInUse, type SharedNumber } from "..
 import { type Cell, commonText, mayBegin } from "../../../definition/template/overlap.js";
 import { issuedPatterns } from "../../../definition-checks/uniqueness.js";
 import { tenantCopy } from "../../../definition-checks/validate.js";
-import type { Found, Query } from "../../../query.js";
-import type { Overlap } from "../../../query-types/sequences.js";
 import { ANY, localName, selects, tenantOf, withTenant } from "../../../tenants.js";
 import type { Reading } from "../../reading.js";
 import type { KnownNumbers } from "../../tables/overlap-cache.js";
@@ -19,8 +17,53 @@ const HEADS_PER_PATTERN = 100;
 /** Sequences that start alike are compared in pairs, so the search for all overlaps needs a limit. */
 const PAIRS_MAX = 1_000_000;
 
+interface PlannedDefinitions {
+  readonly definitions: readonly Definition[];
+  /** Only compare them with the sequences that aren't in the list. */
+  readonly isOutsideOnly?: true;
+}
+
+interface SharedNumbers {
+  /** One per definition; undefined if it has no overlap or its format is unchanged. */
+  readonly shared: readonly (SharedNumber | undefined)[];
+  /** How many formats had been defined before the check. */
+  readonly formatChanges: number;
+}
+
+/**
+ * Whether another sequence could produce the same numbers. Each definition is compared with those in force and those
+ * before it in the list.
+ */
+export function findSharedNumbers(reading: Reading, planned: PlannedDefinitions): Promise<SharedNumbers> {
+  return new OverlapSearch(reading.detached()).check(planned);
+}
+
+interface Overlap {
+  readonly prefixes: readonly [string, string];
+  /** A text that both could produce. */
+  readonly fullNumber: string;
+}
+
+interface Overlaps {
+  readonly overlaps: readonly Overlap[];
+  /** false: there may be more. */
+  readonly isComplete: boolean;
+}
+
+/**
+ * The pairs of sequences that could produce the same number, except those whose overlap a caller has accepted. With
+ * `pattern`, only pairs with a sequence that it selects.
+ */
+export function listOverlaps(
+  reading: Reading,
+  { limit, pattern }: { limit: number; pattern?: string | undefined },
+): Promise<Overlaps> {
+  return new OverlapSearch(reading).unallowed(limit, pattern);
+}
+listOverlaps.isLong = () => true;
+
 /** Finds texts that two sequences could both produce: in their formats now, or in any that they have issued numbers in. */
-export class OverlapSearch {
+class OverlapSearch {
   readonly #reading: Reading;
   #work = 0;
   /** The sequences that `check` doesn't compare with. */
@@ -31,7 +74,7 @@ export class OverlapSearch {
   }
 
   /** Checks new definitions against the existing sequences, and each against those before it. */
-  async check({ definitions, isOutsideOnly }: Query<"sharedNumbers">): Promise<Found<"sharedNumbers">> {
+  async check({ definitions, isOutsideOnly }: PlannedDefinitions): Promise<SharedNumbers> {
     const { tables, machine } = this.#reading;
     this.#ignored = new Set(definitions.flatMap(({ prefix }) => (isOutsideOnly ? prefix : [])));
     // Read first: apply compares the definition with every format after this count.
@@ -63,7 +106,7 @@ export class OverlapSearch {
       // Comparing each definition with all others takes a while, so yield in between.
       if (definitions.length > 1) await this.#reading.pause();
     }
-    return { kind: "sharedNumbers", shared, formatChanges };
+    return { shared, formatChanges };
   }
 
   /**
@@ -151,7 +194,7 @@ export class OverlapSearch {
   }
 
   /** Lists the overlaps that no caller has allowed. */
-  async unallowed({ limit, pattern }: Query<"overlaps">): Promise<Found<"overlaps">> {
+  async unallowed(limit: number, pattern: string | undefined): Promise<Overlaps> {
     const { knownNumbers } = this.#reading.machine;
     if (pattern !== undefined) return this.#unallowed(knownNumbers.of(tenantOf(pattern)), limit, pattern);
     const first = await this.#unallowed(knownNumbers, limit);
@@ -160,7 +203,7 @@ export class OverlapSearch {
     return { ...rest, overlaps: [...first.overlaps, ...rest.overlaps] };
   }
 
-  async #unallowed(known: KnownNumbers, limit: number, pattern?: string): Promise<Found<"overlaps">> {
+  async #unallowed(known: KnownNumbers, limit: number, pattern?: string): Promise<Overlaps> {
     const numbers = await known.read(this.#reading.pause);
     const overlaps = new Map<string, Overlap>();
     let pairs = 0;
@@ -174,11 +217,11 @@ export class OverlapSearch {
         if (fullNumber !== undefined && !this.#isAllowed(prefixes))
           overlaps.set(prefixes.join(), { prefixes, fullNumber });
         if (overlaps.size > limit || ++pairs > PAIRS_MAX) {
-          return { kind: "overlaps", overlaps: [...overlaps.values()].slice(0, limit), isComplete: false };
+          return { overlaps: [...overlaps.values()].slice(0, limit), isComplete: false };
         }
       }
     }
-    return { kind: "overlaps", overlaps: [...overlaps.values()], isComplete: true };
+    return { overlaps: [...overlaps.values()], isComplete: true };
   }
 
   /** Two formats can only overlap if the head of one starts with that of the other. Yields each sequence with those others. */

@@ -1,29 +1,33 @@
 import { isSkipping, owesRestoreSkip, skipsWithin, wasImportedSinceRestore } from "../../../bounds/bounds.js";
-import { isHardClosed } from "../../../definition/closed-periods.js";
+import { daysOfSeries, isHardClosed } from "../../../definition/closed-periods.js";
 import { periodOf } from "../../../definition/period.js";
 import { localDate } from "../../../definition/time-zone.js";
 import { reaches } from "../../../draws/select-series.js";
-import type { Found } from "../../../query.js";
 import type { SeriesRef } from "../../../state/series.js";
 import { definitionRange, rangeBySeries, seriesKey } from "../../codec/row-keys.js";
 import { decodeDefinition, seriesOfRow } from "../../codec/rows.js";
 import type { Reading } from "../../reading.js";
 import type { SequenceTables } from "../../tables/tables.js";
-import { daysOfSeries } from "./unfinished-imports.js";
 
 const COUNTERS_MAX = 1000;
 /** The most rows that are read. `folio end-skipping` waits for this search, and must not time out. */
 const ROWS_MAX = 200_000;
 const ROWS_PER_SCAN = 100;
 
+export interface PendingSkips {
+  readonly isSkipping: boolean;
+  readonly counters: readonly SeriesRef[];
+  readonly isMore: boolean;
+}
+
 /**
  * Lists the counters that could repeat a lost draw if the skipping ended now: they haven't skipped the safety distance
- * yet, and have had no import since the restore.
+ * yet, and have had no import since the restore. It isn't marked as long, because `folio end-skipping` must not queue
+ * behind the caller's reports.
  */
-export async function listPendingSkips(reading: Reading): Promise<Found<"pendingSkips">> {
+export async function listPendingSkips(reading: Reading): Promise<PendingSkips> {
   const { tables } = reading;
-  const kind = "pendingSkips";
-  if (!isSkipping(tables.restore())) return { kind, isSkipping: false, counters: [], isMore: false };
+  if (!isSkipping(tables.restore())) return { isSkipping: false, counters: [], isMore: false };
   const found = new Map<string, SeriesRef>();
   let [rows, isMore] = [0, false];
   for await (const name of candidates(reading)) {
@@ -32,7 +36,7 @@ export async function listPendingSkips(reading: Reading): Promise<Found<"pending
     if (isMore) break;
   }
   const counters = [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, name]) => name);
-  return { kind, isSkipping: true, counters: counters.slice(0, COUNTERS_MAX), isMore };
+  return { isSkipping: true, counters: counters.slice(0, COUNTERS_MAX), isMore };
 }
 
 /**

@@ -1,9 +1,8 @@
 import type { RowRange, StateRow } from "../../../../raft/machine.js";
 import type { Definition } from "../../../definition/definition.js";
 import { periodOf } from "../../../definition/period.js";
-import { mayStop } from "../../../draws/stops.js";
+import { type Limit, mayStop, type Stop } from "../../../draws/stops.js";
 import type { Rules } from "../../../levels.js";
-import type { Found } from "../../../query.js";
 import type { SeriesRef } from "../../../state/series.js";
 import { definitionKey, definitionRange, seriesRangeFrom } from "../../codec/row-keys.js";
 import { seriesOfRow } from "../../codec/rows.js";
@@ -33,7 +32,22 @@ interface FinishedScan extends Collected {
 
 /** `value` is undefined if the sequence doesn't exist. */
 type DefinitionRow = { readonly value: Uint8Array | undefined };
-type Result = Omit<Found<"upcomingLimits">, "kind" | "isScanning">;
+
+export interface UpcomingLimits {
+  /** The time at which these results were current, ms since the epoch; undefined if no scan has finished. */
+  readonly time: number | undefined;
+  /** The limits that are near or reached, most urgent first. */
+  readonly near: readonly Stop[];
+  /** false: there may be more. */
+  readonly isComplete: boolean;
+  /**
+   * For metrics: the nearest limit of each kind per sequence name, over all tenants and counters. Only the most urgent
+   * names.
+   */
+  readonly nearestByName: readonly Limit[];
+  /** The next scan needs more calls. */
+  readonly isScanning: boolean;
+}
 
 /**
  * Scans all sequences and counters for limits that will stop their draws (draws/stops.ts). Each call advances the scan
@@ -42,18 +56,18 @@ type Result = Omit<Found<"upcomingLimits">, "kind" | "isScanning">;
  * Until a date may have changed, a scan only rereads the sequences that have changed since the last one.
  */
 export class StopScan {
-  #latest: Result = { time: undefined, near: [], isComplete: false, nearestByName: [] };
+  #latest: Omit<UpcomingLimits, "isScanning"> = { time: undefined, near: [], isComplete: false, nearestByName: [] };
   #finished: FinishedScan | undefined;
   #running: Slices<FinishedScan> | undefined;
   #advancing: Promise<void> | undefined;
 
-  async read(reading: Reading): Promise<Found<"upcomingLimits">> {
+  async read(reading: Reading): Promise<UpcomingLimits> {
     // Concurrent callers share one scan, so it must not end when the first of them disconnects.
     this.#advancing ??= this.#advance(reading.detached()).finally(() => {
       this.#advancing = undefined;
     });
     await this.#advancing;
-    return { kind: "upcomingLimits", isScanning: this.#running !== undefined, ...this.#latest };
+    return { isScanning: this.#running !== undefined, ...this.#latest };
   }
 
   async #advance(reading: Reading): Promise<void> {

@@ -1,12 +1,10 @@
 import { StoredUnfinished } from "../../../../generated/folio/sequence/v1/sequence.js";
 import { endOf, openEnd, type UnfinishedImport } from "../../../bounds/bounds.js";
 import { civilFromDays } from "../../../definition/civil-date.js";
-import { ALL_DAYS, type Days, daysOfPeriod } from "../../../definition/closed-periods.js";
-import type { Definition } from "../../../definition/definition.js";
-import { dayOfPeriod, periodEndDays, periodStartDays } from "../../../definition/period.js";
+import { daysOfPeriod, daysOfSeries } from "../../../definition/closed-periods.js";
+import { dayOfPeriod } from "../../../definition/period.js";
 import { dateRefusal, scopeRefusal } from "../../../draws/select-series.js";
 import { numberRenderer } from "../../../format/render.js";
-import type { Found, Query } from "../../../query.js";
 import type { Sequence } from "../../../state/ledger.js";
 import type { Series, SeriesRef } from "../../../state/series.js";
 import { scopeValuesOf } from "../../../state/series-identity.js";
@@ -19,15 +17,27 @@ import type { SequenceTables } from "../../tables/tables.js";
 const IMPORTS_MAX = 1000;
 const ROWS_PER_SCAN = 100;
 
+interface ImportSearch {
+  /** A prefix or a pattern; undefined: all sequences. */
+  readonly prefix: string | undefined;
+  /** Only imports whose missing numbers may belong to this period. */
+  readonly period?: string | undefined;
+  /** Only the import that ends at this number. */
+  readonly fullNumber?: string | undefined;
+  /** How many series to search for imports from old versions, which aren't in the index of unfinished imports. */
+  readonly seriesMax: number;
+}
+
+/** The imports that haven't reached the end of their list, by sequence and series. */
 export async function listUnfinishedImports(
   reading: Reading,
-  query: Query<"unfinishedImports">,
-): Promise<Found<"unfinishedImports">> {
+  query: ImportSearch,
+): Promise<{ readonly imports: readonly UnfinishedImport[]; readonly isMore: boolean }> {
   const { tables } = reading;
-  const { kind, prefix, fullNumber, seriesMax } = query;
+  const { prefix, fullNumber, seriesMax } = query;
   // Every status read asks this, and most sequences never have a list end.
   const search = prefix === undefined || isPattern(prefix) ? undefined : tables.listEndSearches.get(prefix);
-  if ((search?.emptyWithin ?? -1) >= seriesMax) return { kind, imports: [], isMore: false };
+  if ((search?.emptyWithin ?? -1) >= seriesMax) return { imports: [], isMore: false };
   let hasCandidates = false;
   const found = new Map<string, UnfinishedImport>();
   for await (const name of candidates(reading, query)) {
@@ -40,14 +50,11 @@ export async function listUnfinishedImports(
   }
   if (search !== undefined && !hasCandidates) search.emptyWithin = seriesMax;
   const imports = [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, unfinished]) => unfinished);
-  return { kind, imports: imports.slice(0, IMPORTS_MAX), isMore: imports.length > IMPORTS_MAX };
+  return { imports: imports.slice(0, IMPORTS_MAX), isMore: imports.length > IMPORTS_MAX };
 }
 
 /** The series that may have a list end. Some come twice, and some belong to a deleted sequence. */
-async function* candidates(
-  reading: Reading,
-  { prefix, seriesMax }: Query<"unfinishedImports">,
-): AsyncGenerator<SeriesRef> {
+async function* candidates(reading: Reading, { prefix, seriesMax }: ImportSearch): AsyncGenerator<SeriesRef> {
   const only = prefix === undefined || isPattern(prefix) ? undefined : prefix;
   const rowsOf = (table: "unfinished" | "listed") =>
     reading.rows({ ...rangeBySeries(table, only), limit: ROWS_PER_SCAN });
@@ -81,13 +88,6 @@ function importIn(tables: SequenceTables, name: SeriesRef, asked: string | undef
   const fullNumber = note?.fullNumber ?? inCurrentFormat(sequence, name, series, counter);
   const isSkipped = openEnd(tables, prefix, name, series) !== counter;
   return { prefix, period, scopeKey, counter, fullNumber, isSkipped, note };
-}
-
-export function daysOfSeries(definition: Definition, period: string): Days {
-  const day = period === "" ? undefined : dayOfPeriod(period, definition);
-  return day === undefined
-    ? ALL_DAYS
-    : { first: periodStartDays(day, definition), last: periodEndDays(day, definition) };
 }
 
 /**

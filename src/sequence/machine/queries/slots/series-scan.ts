@@ -1,8 +1,6 @@
 import type { RowRange, StateRow } from "../../../../raft/machine.js";
 import { ALL_DAYS, daysOfPeriod } from "../../../definition/closed-periods.js";
 import type { Definition } from "../../../definition/definition.js";
-import type { Query } from "../../../query.js";
-import type { GapPosition } from "../../../query-types/gaps.js";
 import type { Series, SeriesRef } from "../../../state/series.js";
 import { isOneSequence, selects, sortKey } from "../../../tenants.js";
 import { eachPrefix } from "../../audit/prefixes.js";
@@ -12,12 +10,12 @@ import type { Reading } from "../../reading.js";
 
 const ROWS_PER_SCAN = 100;
 
-type SeriesCursor = Pick<GapPosition, "period" | "scopeKey"> & { readonly epoch?: number };
+type SeriesCursor = Pick<SeriesRef, "period" | "scopeKey"> & { readonly epoch?: number };
 
 /** Yields the series of all selected sequences, starting after the cursor `after`. */
 export async function* selectedSeries(
   reading: Reading,
-  { prefix, after }: Pick<Query<"validation">, "prefix" | "after">,
+  { prefix, after }: { readonly prefix: string | undefined; readonly after: SeriesRef | undefined },
 ): AsyncGenerator<Series> {
   // A cursor comes from the caller, and may name any sequence.
   if (after !== undefined && (prefix === undefined || selects(prefix, after.prefix))) {

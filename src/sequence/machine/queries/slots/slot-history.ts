@@ -6,8 +6,8 @@ import { type CivilDate, parseCivilDate } from "../../../definition/civil-date.j
 import type { Definition } from "../../../definition/definition.js";
 import type { ScopeValues } from "../../../definition/template/template.js";
 import type { NumberSlot } from "../../../format/parse.js";
+import type { FoundNumber } from "../../../found-number.js";
 import { indexedEveryReset } from "../../../levels.js";
-import type { FoundNumber } from "../../../query-types/numbers.js";
 import { compareMessageIds, positionOf } from "../../../report/records.js";
 import { EXPIRED_REASON, type SkippedPart, skippedParts } from "../../../report/skipped-parts.js";
 import type { NumberRange } from "../../../result.js";

@@ -1,25 +1,39 @@
+import type { Reserve } from "../../../commands/reserve.js";
 import { daysFromCivil, formatCivilDate } from "../../../definition/civil-date.js";
 import { dayText } from "../../../definition/closed-periods.js";
-import type { Found, Query } from "../../../query.js";
+import { findCallByKey, findDrawByKey } from "../../../retries/keys.js";
 import { correctedDay } from "../../../slots/slot-dates.js";
 import { stretchesOf } from "../../../slots/slots.js";
-import type { Drawn } from "../../../state/draw-request.js";
+import type { Draw, Drawn } from "../../../state/draw-request.js";
 import type { NumberRange } from "../../../state/series.js";
 import { scopeKeyOf } from "../../../state/series-identity.js";
 import type { SequenceState } from "../../../state/state.js";
 import type { Reading } from "../../reading.js";
 
-// A retry may give another document date than its numbers have. This finds such a date, so that the API can tell the
-// caller.
+// What the API needs to know about a call that may be a retry.
 
 /** A batch can have a million numbers, and each changed one costs a lookup. */
 const NUMBERS_PER_SLICE = 1000;
 
-/** The first date among a draw's numbers that isn't the given one, counting corrections. */
+/** Whether the command's idempotency key still stands for an earlier call. */
+export function isKeyInUse(reading: Reading, command: Draw | Reserve): boolean {
+  const [{ tables }, context] = [reading, reading.commandContext()];
+  const { idempotencyKey = "" } = command;
+  const earlier =
+    command.kind === "draw"
+      ? findDrawByKey(tables, command, command, context, undefined)
+      : findCallByKey(tables, { ...command, operation: "reserve", idempotencyKey, documentRef: "" }, context);
+  return earlier !== undefined;
+}
+
+/**
+ * A retry may give another document date than its numbers have. This finds the first such date among a draw's numbers,
+ * counting corrections, so that the API can tell the caller.
+ */
 export async function findOtherDate(
   reading: Reading,
-  { kind, drawn, documentDate }: Query<"otherDate">,
-): Promise<Found<"otherDate">> {
+  { drawn, documentDate }: { drawn: Drawn; documentDate: string },
+): Promise<string | undefined> {
   const { step } = drawn.definition;
   let read = 0;
   for (const range of drawn.ranges) {
@@ -27,10 +41,10 @@ export async function findOtherDate(
       if (read++ > 0) await reading.pause();
       const last = Math.min(range.last, first + (NUMBERS_PER_SLICE - 1) * step);
       const date = datesOf(reading.tables, drawn, { first, last }).find((one) => one !== documentDate);
-      if (date !== undefined) return { kind, date };
+      if (date !== undefined) return date;
     }
   }
-  return { kind, date: undefined };
+  return undefined;
 }
 
 function datesOf(state: SequenceState, drawn: Drawn, range: NumberRange): readonly string[] {

@@ -1,16 +1,42 @@
-import type { DocumentState } from "../../../query-types/numbers.js";
+import { numbersOfDocument } from "../../../retries/retry.js";
 import { FIRST_DRAW, isImportedSlot, isSamePosition, markOf, type Stretch, stretchesOf } from "../../../slots/slots.js";
 import type { Drawn } from "../../../state/draw-request.js";
 import { messageIdOf } from "../../../state/idempotency-record.js";
 import type { Series } from "../../../state/series.js";
 import { scopeKeyOf } from "../../../state/series-identity.js";
 import type { Reading } from "../../reading.js";
+import { type Absent, isAbsent, sequenceOf } from "../existence.js";
 
 /** A batch can have a million numbers, each with its own mark. */
 const NUMBERS_PER_SLICE = 10_000;
 
+interface DocumentState {
+  /** "issued" while any of the document's numbers waits for its confirmation. */
+  readonly state: "issued" | "confirmed";
+  readonly isImported: boolean;
+}
+
+export interface FoundDocument {
+  /** undefined if the document has no number from this sequence. */
+  readonly drawn: Drawn | undefined;
+  /** Only looked up with `withState`. */
+  readonly use?: DocumentState;
+}
+
+/** The numbers that a document has. */
+export async function findDocument(
+  reading: Reading,
+  fields: { prefix: string; documentRef: string; withState?: true },
+): Promise<FoundDocument | Absent> {
+  const sequence = sequenceOf(reading, fields.prefix);
+  if (isAbsent(sequence)) return sequence;
+  const drawn = numbersOfDocument(reading.tables, fields);
+  const use = fields.withState && drawn && (await findDocumentState(reading, drawn));
+  return { drawn, ...(use && { use }) };
+}
+
 /** Finds out whether a document's numbers still wait for their confirmation. */
-export async function findDocumentState(reading: Reading, drawn: Drawn): Promise<DocumentState> {
+async function findDocumentState(reading: Reading, drawn: Drawn): Promise<DocumentState> {
   const { tables } = reading;
   const { prefix, period, definition, scope, epoch, ranges, messageId } = drawn;
   const { step } = definition;

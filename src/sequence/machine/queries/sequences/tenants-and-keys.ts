@@ -1,5 +1,5 @@
 import type { RowRange } from "../../../../raft/machine.js";
-import type { Found, Query } from "../../../query.js";
+import type { KeyHolder } from "../../../state/api-keys.js";
 import { ANY, selects, tenantOf, withTenant } from "../../../tenants.js";
 import { prefixOfKey, tenantRanges } from "../../codec/row-keys.js";
 import type { Reading } from "../../reading.js";
@@ -8,29 +8,53 @@ import type { Reading } from "../../reading.js";
 const ROWS_PER_SLICE = 1000;
 const SLICES_PER_PAGE = 20;
 
-/** No table lists tenants, so this reads the keys of definitions and suspensions. */
-export async function listTenants(reading: Reading, query: Query<"tenants">): Promise<Found<"tenants">> {
+/** The callers that have API keys stored in the cluster. */
+export function listKeyHolders({ tables }: Reading): readonly KeyHolder[] {
+  return tables.keyRing().holders;
+}
+
+interface TenantSearch {
+  /** Start after this tenant; "" starts at the first. */
+  readonly after: string;
+  readonly limit: number;
+  /** Only ids that contain this text, in any letter case. */
+  readonly search: string;
+  /** Only what one of these prefixes or patterns selects. */
+  readonly patterns: readonly string[];
+}
+
+export interface TenantPage {
+  readonly tenants: { readonly tenant: string; readonly suspended: boolean; readonly sequences: number }[];
+  /** Pass as `after` for the following page; undefined at the end. A page can be short or empty before the end. */
+  readonly next: string | undefined;
+}
+
+/**
+ * A page of the tenants that have sequences or are suspended, in the order of their sequences. No table lists tenants,
+ * so this reads the keys of definitions and suspensions.
+ */
+export async function listTenants(reading: Reading, query: TenantSearch): Promise<TenantPage> {
   const { limit, patterns } = query;
   const owners = new Set(patterns.map(tenantOf).filter((tenant) => tenant !== ""));
-  const tenants: Found<"tenants">["tenants"] = [];
+  const tenants: TenantPage["tenants"] = [];
   let slices = 0;
   for (const owner of owners.has(ANY) ? [ANY] : [...owners].sort(compareTenants)) {
     for (let after: string | undefined = query.after; after !== undefined; await reading.pause()) {
-      if (++slices > SLICES_PER_PAGE && owner === ANY) return { kind: "tenants", tenants, next: after };
+      if (++slices > SLICES_PER_PAGE && owner === ANY) return { tenants, next: after };
       const { found, last } = await readTenants(reading, tenantRanges(owner, after), query);
       if (tenants.push(...found) > limit) {
-        return { kind: "tenants", tenants: tenants.slice(0, limit), next: tenants[limit - 1]?.tenant };
+        return { tenants: tenants.slice(0, limit), next: tenants[limit - 1]?.tenant };
       }
       after = last;
     }
   }
-  return { kind: "tenants", tenants, next: undefined };
+  return { tenants, next: undefined };
 }
 
 /**
  * Reads one slice of definitions and one of suspensions, and merges them up to the last tenant that both slices cover.
  */
-async function readTenants(reading: Reading, ranges: readonly RowRange[], { patterns, search }: Query<"tenants">) {
+async function readTenants(reading: Reading, ranges: readonly RowRange[], { patterns, search }: TenantSearch) {
   const slices = await Promise.all(ranges.map((range) => readSlice(reading, range)));
   const [definitions, suspensions] = slices.map(({ prefixes }) => prefixes);
   const last: string | undefined = slices.flatMap((slice) => slice.last ?? []).sort(compareTenants)[0];
