@@ -1,10 +1,13 @@
 import { Type } from "typebox";
+import { readNumber } from "../../../sequence/public/formats.js";
 import { snakeCase } from "../../../sequence/public/names.js";
+import { tryDefinitions } from "../../../sequence/public/queries.js";
 import type { ResetDone } from "../../../sequence/public/requests.js";
+import { noticeOr } from "../endpoint/after-commit.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, defineRpc, type Fields } from "../endpoint/endpoint.js";
 import { checkNewTenant } from "../endpoint/new-tenant.js";
-import { requestScope } from "../schema/caller.js";
+import { requestProvenance, requestScope } from "../schema/caller.js";
 import {
   counterField,
   flagField,
@@ -15,7 +18,7 @@ import {
   SAFE_INTEGER,
   versionField,
 } from "../schema/fields.js";
-import { invalidField } from "../schema/problem.js";
+import { invalidField, Problem } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";
 import {
   authorProperties,
@@ -25,7 +28,6 @@ import {
   readAliased,
   scopeProperties,
 } from "../schema/requests.js";
-import { offerYearlyRule } from "./yearly-rule.js";
 
 const series = {
   period: optional(periodField, "The counter's period; defaults to the current period"),
@@ -171,4 +173,29 @@ function describeReset(done: ResetDone): string {
   if (skipped === undefined || skipped.last <= oldValue) return moved;
   const from = skipped.first > oldValue ? `from ${skipped.first}` : `after ${oldValue} up`;
   return `${moved}; the numbers ${from} to ${skipped.last} are recorded as skipped`;
+}
+
+interface Move {
+  readonly prefix: string;
+  readonly newValue: number;
+}
+
+/** Rethrows a reset's error. If the operator tried to restart a counter that the yearly rule would restart, it says so. */
+async function offerYearlyRule(error: unknown, move: Move, context: EndpointContext): Promise<never> {
+  if (!(error instanceof Problem) || error.code !== "CONFLICT") throw error;
+  if (!(await noticeOr(false, wouldRestart(move, context)))) throw error;
+  const message = `${error.message}. To restart the counter now and every year, you need no reset: run folio config set ${move.prefix} --reset-rule yearly`;
+  const errors = error.errors.map((one) => ({ ...one, expected: message, message }));
+  throw new Problem(error.code, message, { kind: error.kind, errors });
+}
+
+/** Tries the change, because it only helps if the format shows the year, and this year has no number yet. */
+async function wouldRestart({ prefix, newValue }: Move, { backend, caller, writeOptions }: EndpointContext) {
+  const provenance = requestProvenance({}, caller);
+  const command = { kind: "configure", provenance, prefix, change: { resetRule: "yearly" }, ifAbsent: false } as const;
+  const [outcome] = (await backend.query(tryDefinitions, [command], "local", writeOptions)).answer;
+  const next = outcome?.nextNumbers[0];
+  if (outcome?.before?.resetRule !== "never" || outcome.result.kind === "refused" || next === undefined) return false;
+  const { definition } = outcome.result;
+  return newValue <= definition.start && readNumber(definition, next)?.counter === definition.start;
 }

@@ -1,10 +1,14 @@
 import type { NumberSlot } from "../../../format/parse.js";
 import type { FoundNumber } from "../../../found-number.js";
+import { markOf } from "../../../slots/slots.js";
 import { isOneSequence } from "../../../tenants.js";
 import type { Reading } from "../../reading.js";
-import { SlotHistory } from "../slots/slot-history.js";
-import { UnchangedSlots } from "../slots/unchanged-slots.js";
+import { SlotEvents } from "../slots/slot-events.js";
+import { groupByUse, isFirstDraw, SlotHistory, type SlotUse } from "../slots/slot-history.js";
 import { findDraws, numbersAt, slotsOf, type TextSearch, toNumbers } from "./number-search.js";
+
+/** A few megabytes. An entry's numbers are usually confirmed at about the same time, but by many calls. */
+const COMMANDS_KEPT = 2000;
 
 type Numbers = readonly FoundNumber[];
 
@@ -55,5 +59,32 @@ export class NumberLookups {
       this.#runningLookups--;
       if (this.#runningLookups === 0) this.#shared = undefined;
     }
+  }
+}
+
+/**
+ * A shortcut around `SlotHistory` for the number that most confirms name: one that was drawn recently, and hasn't
+ * changed since. Its whole history is its draw, which needs no scan and no pause.
+ */
+class UnchangedSlots {
+  /** Kept between queries, because a journal entry never changes unless the whole state is replaced. */
+  #kept: { readonly entries: SlotEvents; readonly reloads: number } | undefined;
+
+  /**
+   * @returns what `SlotHistory.of` would; undefined if only that can tell
+   * @throws StorageFailure when the state cannot be read
+   */
+  of(reading: Reading, prefix: string, slot: NumberSlot): readonly SlotUse[] | undefined {
+    const { tables } = reading;
+    const { reloads } = reading.machine;
+    const series = tables.series(prefix, slot.period, slot.scopeKey);
+    // An earlier epoch may have drawn the slot too, and every change of a slot leaves a mark.
+    if (series?.epoch !== 0 || markOf(tables, series, slot.counter) !== undefined) return undefined;
+    const index = tables.recentSlots.likelyEntry(series, slot.counter);
+    if (index === undefined) return undefined;
+    if (this.#kept?.reloads !== reloads)
+      this.#kept = { entries: new SlotEvents(reading.detached(), COMMANDS_KEPT), reloads };
+    const draws = this.#kept.entries.drawing(index, prefix, slot.counter).filter((event) => isFirstDraw(event, slot));
+    return draws.length === 1 ? groupByUse(draws, 0) : undefined;
   }
 }
