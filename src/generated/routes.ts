@@ -72,3 +72,34 @@ export const DECLARED_ROUTES = {
 };
 
 export const DECLARED_LONG_READS = ["reportPeriod", "summariseNumbers"] as const;
+
+/** By the first segment of a route: every successful response has at least one of these fields. */
+export const DECLARED_OWN_FIELDS = {
+  "audit": ["message_id", "records"],
+  "checkpoints": ["checkpoints"],
+  "cluster": ["auto_create", "cluster_id", "leader_id", "previous_time", "skipping", "time", "was_skipping"],
+  "config": ["prefix"],
+  "confirm": ["prefix", "results"],
+  "dates": ["full_number"],
+  "demo": ["steps"],
+  "documents": ["results"],
+  "gaps": ["prefix"],
+  "import": ["message_id", "prefix"],
+  "imports": ["imports"],
+  "keys": ["callers", "role"],
+  "numbers": ["full_number", "prefix", "sequences"],
+  "overlaps": ["overlaps"],
+  "periods": ["period", "prefix"],
+  "preview": ["prefix"],
+  "release": ["prefix", "results"],
+  "reservations": ["prefix", "reservation_id"],
+  "reset": ["old_value"],
+  "sequences": ["issued", "prefix", "sequences", "since"],
+  "status": ["prefix"],
+  "summary": ["prefix"],
+  "tenants": ["tenant", "tenants"],
+  "unconfirmed": ["prefix"],
+  "validate": ["series"],
+  "void": ["prefix", "results"],
+  "warnings": ["warnings"],
+};

@@ -1,3 +1,4 @@
+import { DECLARED_OWN_FIELDS } from "../../generated/routes.js";
 import { propertiesOf } from "../../lib/properties.js";
 
 /**
@@ -6,37 +7,12 @@ import { propertiesOf } from "../../lib/properties.js";
  * the API description.
  */
 const OWN_FIELDS: Readonly<Record<string, readonly string[]>> = {
-  audit: ["records", "message_id"],
+  ...DECLARED_OWN_FIELDS,
+  // The routes that are written by hand
   batch: ["ranges"],
-  checkpoints: ["checkpoints"],
-  cluster: ["cluster_id", "leader_id", "members", "skipping", "was_skipping", "auto_create", "time"],
-  config: ["prefix"],
-  confirm: ["full_number", "results"],
-  dates: ["full_number"],
-  demo: ["steps"],
-  documents: ["results"],
   events: ["events", "ticket"],
-  gaps: ["gaps"],
   health: ["ready"],
-  import: ["prefix", "message_id"],
-  imports: ["imports"],
-  keys: ["callers", "role"],
   next: ["full_number"],
-  numbers: ["full_number", "ranges", "numbers", "sequences"],
-  overlaps: ["overlaps"],
-  periods: ["prefix", "period"],
-  preview: ["full_numbers"],
-  release: ["full_number", "results"],
-  reservations: ["full_number"],
-  reset: ["new_value"],
-  sequences: ["prefix", "issued", "sequences"],
-  status: ["prefix"],
-  summary: ["months"],
-  tenants: ["tenant", "tenants"],
-  unconfirmed: ["numbers"],
-  validate: ["series"],
-  void: ["full_number", "results"],
-  warnings: ["warnings"],
   // The shop on the REST port
   "audit-logs": ["data"],
   orders: ["data"],

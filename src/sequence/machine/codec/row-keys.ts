@@ -164,13 +164,36 @@ export function unfinishedKey(series: SeriesRef): string {
   return `m1/unfinished/${seriesPath(series)}`;
 }
 
-/** The rows of one sequence, or of all, in a table that is keyed by series. */
-export function rangeBySeries(table: "s" | "listed" | "unfinished", prefix: string | undefined): RowRange {
+/** The tables whose keys go on with `prefix/`. */
+type SequenceTable =
+  | "s"
+  | "listed"
+  | "unfinished"
+  | "since"
+  | "left"
+  | "z"
+  | "g"
+  | "r"
+  | "resets"
+  | "a"
+  | "n"
+  | "i"
+  | "m"
+  | "f"
+  | "j"
+  | "e"
+  | "p"
+  | "u"
+  | "q"
+  | "w";
+
+/** The rows of one sequence in a table, or those of all. */
+export function sequenceRange(table: SequenceTable, prefix: string | undefined): RowRange {
   const path = prefix === undefined ? `m1/${table}` : `m1/${table}/${prefix}`;
   return { gte: `${path}/`, lt: `${path}0` };
 }
 
-/** The series in a key of such a table. A long scope key comes back as its hash. */
+/** The series in a key of a table that is keyed by series. A long scope key comes back as its hash. */
 export function seriesOfKey(key: string): SeriesRef {
   const [, , prefix = "", period = "", scope = ""] = key.split("/");
   return { prefix, period, scopeKey: decodeURIComponent(scope) };
@@ -180,10 +203,10 @@ export function leftOutKey(series: Series, { first, last }: NumberRange, documen
   return `m1/left/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(first)}/${fixed(last)}/${escapePart(documentRef)}`;
 }
 
-export const ALL_SERIES: RowRange = rangeBySeries("s", undefined);
+export const ALL_SERIES: RowRange = sequenceRange("s", undefined);
 
 export function seriesRange(prefix: string): RowRange {
-  return rangeBySeries("s", prefix);
+  return sequenceRange("s", prefix);
 }
 
 /** The series of a period and of those that sort after it. */
@@ -300,10 +323,6 @@ export function correctedDateKey(series: Series, counter: number): string {
   return `m1/u/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(counter)}`;
 }
 
-export function correctedDateRange(prefix: string): RowRange {
-  return { gte: `m1/u/${prefix}/`, lt: `m1/u/${prefix}0` };
-}
-
 export function skippedDaysKey(series: Series): string {
   return `m1/q/${seriesPath(series)}/${fixed(series.epoch)}`;
 }
@@ -374,11 +393,6 @@ export function auditRange(
 
 export function explanationKey(prefix: string, index: number): string {
   return `m1/n/${prefix}/${indexKey(index)}`;
-}
-
-/** The explanation rows of one sequence, or of all. */
-export function explanationRange(prefix: string | undefined): RowRange {
-  return prefix === undefined ? { gte: "m1/n/", lt: "m1/n0" } : { gte: `m1/n/${prefix}/`, lt: `m1/n/${prefix}0` };
 }
 
 export function explainedDrawKey(

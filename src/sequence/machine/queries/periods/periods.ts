@@ -8,7 +8,7 @@ import { auditRows, commandsFor, entryOfRow } from "../../audit/audit-rows.js";
 import { mergeSpans, type Span, spansWithin } from "../../audit/journal-scan.js";
 import { readEntries } from "../../audit/month-index.js";
 import { auditRecord } from "../../audit/record.js";
-import { correctedDateRange } from "../../codec/row-keys.js";
+import { sequenceRange } from "../../codec/row-keys.js";
 import type { Reading } from "../../reading.js";
 import { type Absent, absent, exists, isAbsent, sequenceOf } from "../existence.js";
 import type { Caches } from "../queries.js";
@@ -60,7 +60,7 @@ findPeriodEntries.isLong = () => true;
 
 /** The corrections that moved a number to one of the days. */
 async function correctionsTo(reading: Reading, prefix: string, days: Days, spans: Iterable<Span>) {
-  const [anyCorrection] = await reading.page({ ...correctedDateRange(prefix), limit: 1 });
+  const [anyCorrection] = await reading.page({ ...sequenceRange("u", prefix), limit: 1 });
   if (anyCorrection === undefined) return [];
   const corrections: AuditRecord[] = [];
   const pace = reading.pace(COMMANDS_PER_SLICE);

@@ -4,7 +4,7 @@ import { periodOf } from "../../../definition/period.js";
 import { localDate } from "../../../definition/time-zone.js";
 import { reaches } from "../../../draws/select-series.js";
 import type { SeriesRef } from "../../../state/series.js";
-import { definitionRange, rangeBySeries, seriesKey } from "../../codec/row-keys.js";
+import { definitionRange, sequenceRange, seriesKey } from "../../codec/row-keys.js";
 import { decodeDefinition, seriesOfRow } from "../../codec/rows.js";
 import type { Reading } from "../../reading.js";
 import type { SequenceTables } from "../../tables/tables.js";
@@ -46,7 +46,7 @@ export async function listPendingSkips(reading: Reading): Promise<PendingSkips> 
 async function* candidates(reading: Reading) {
   const { tables, now } = reading;
   const used = new Set<string>();
-  for await (const row of reading.rows({ ...rangeBySeries("s", undefined), limit: ROWS_PER_SCAN })) {
+  for await (const row of reading.rows({ ...sequenceRange("s", undefined), limit: ROWS_PER_SCAN })) {
     const series = seriesOfRow(row);
     const { prefix, period, scopeKey } = series;
     // The row may belong to a deleted sequence.

@@ -9,7 +9,7 @@ import type { Sequence } from "../../../state/ledger.js";
 import type { Series, SeriesRef } from "../../../state/series.js";
 import { scopeValuesOf } from "../../../state/series-identity.js";
 import { isPattern, selects } from "../../../tenants.js";
-import { rangeBySeries, seriesKey, seriesOfKey } from "../../codec/row-keys.js";
+import { sequenceRange, seriesKey, seriesOfKey } from "../../codec/row-keys.js";
 import { seriesOfRow } from "../../codec/rows.js";
 import type { Reading } from "../../reading.js";
 import type { SequenceTables } from "../../tables/tables.js";
@@ -57,14 +57,14 @@ export async function listUnfinishedImports(
 async function* candidates(reading: Reading, { prefix, seriesMax }: ImportSearch): AsyncGenerator<SeriesRef> {
   const only = prefix === undefined || isPattern(prefix) ? undefined : prefix;
   const rowsOf = (table: "unfinished" | "listed") =>
-    reading.rows({ ...rangeBySeries(table, only), limit: ROWS_PER_SCAN });
+    reading.rows({ ...sequenceRange(table, only), limit: ROWS_PER_SCAN });
   for await (const { key, value } of rowsOf("unfinished")) {
     yield { ...seriesOfKey(key), ...StoredUnfinished.decode(value) };
   }
   // List ends from before level 12 aren't in that index. Search where they are stored: in "listed"
   // rows if their series doesn't exist yet, and otherwise in the series' own rows (the table "s").
   for await (const { key } of rowsOf("listed")) yield seriesOfKey(key);
-  for await (const rows of reading.lastPages({ ...rangeBySeries("s", only), limit: ROWS_PER_SCAN }, seriesMax)) {
+  for await (const rows of reading.lastPages({ ...sequenceRange("s", only), limit: ROWS_PER_SCAN }, seriesMax)) {
     yield* rows.map(seriesOfRow).filter(({ listEnd }) => listEnd !== undefined);
   }
 }
