@@ -27,7 +27,7 @@ export function isAbsent(answer: unknown): answer is Absent {
   return typeof answer === "object" && answer !== null && "kind" in answer && answer.kind === "absent";
 }
 
-/** The sequence that a query is about. If there is none, the query returns what this returns. */
+/** The sequence that a query is about. If there is none, the query answers with the `Absent`. */
 export function sequenceOf(reading: Reading, prefix: string, { orShared }: OrShared = {}): Sequence | Absent {
   const sequence = reading.tables.sequence(prefix) ?? (orShared === true ? unsavedCopy(reading, prefix) : undefined);
   return sequence ?? absent(reading, prefix);

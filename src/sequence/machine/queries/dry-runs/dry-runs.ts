@@ -24,7 +24,10 @@ const COMMANDS_PER_SLICE = 25;
 /** How many sites are compared. A bound that moves any counter also moves the lowest, so those are chosen. */
 const SCOPES_MAX = 20;
 
-/** Tries the changes in order, without proposing them. Each sees the earlier ones, and each sequence is shown as of one moment. */
+/**
+ * Tries the changes in order, without proposing them. Each sees the earlier ones, and each sequence is shown as of one
+ * moment.
+ */
 export async function tryDefinitions(
   reading: Reading,
   commands: readonly Configure[],

@@ -40,7 +40,7 @@ export interface Status {
 
 /**
  * A series' counter and next number, and its sequence's totals, as of the moment of the call.
- * @param fields.importSeriesMax also lists the sequence's unfinished imports, with this `seriesMax`. Only that may pause
+ * With `importSeriesMax`, it then lists the sequence's unfinished imports. Only that search may pause.
  */
 export async function readStatus(
   reading: Reading,
