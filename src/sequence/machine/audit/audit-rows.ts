@@ -1,7 +1,7 @@
 import { invariant } from "../../../lib/assert.js";
 import type { JournalEntry, JournaledCommand, StateRow } from "../../../raft/machine.js";
 import { prefixOfCommand } from "../codec/commands.js";
-import { auditIndexOf, auditKey, auditRange } from "../codec/row-keys.js";
+import { auditKey, auditRange, lastNumberOf } from "../codec/row-keys.js";
 import type { Reading } from "../reading.js";
 import { SEQUENCE_MACHINE_ID } from "../sequence-machine.js";
 import type { Span } from "./journal-scan.js";
@@ -23,7 +23,7 @@ export async function* auditRows(
       const rows = await reading.page({ ...auditRange(prefix, { first: from, last }), limit });
       yield rows;
       const end = rows[limit - 1];
-      from = (end === undefined ? last : auditIndexOf(end.key)) + 1;
+      from = (end === undefined ? last : lastNumberOf(end.key)) + 1;
     }
     const keys = Array.from({ length: last - from + 1 }, (_, index) => auditKey(prefix, from + index));
     yield keys.flatMap((key) => [reading.get(key)].flatMap((value) => (value ? [{ key, value }] : [])));
@@ -31,7 +31,7 @@ export async function* auditRows(
 }
 
 export function entryOfRow(reading: Reading, { key }: StateRow): JournalEntry {
-  const entry = reading.entry(auditIndexOf(key));
+  const entry = reading.entry(lastNumberOf(key));
   invariant(entry !== undefined, "an audit row refers to an entry that is missing from the journal");
   return entry;
 }

@@ -3,7 +3,7 @@ import { otherSpellings } from "../../compat/spellings.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { normalForms, normalizedDocument, otherCases } from "../../state/normalize.js";
 import { isOneSequence } from "../../tenants.js";
-import { auditIndexOf, sequenceRange, seriesRange } from "../codec/row-keys.js";
+import { lastNumberOf, sequenceRange, seriesRange } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
 import type { Reading } from "../reading.js";
 import { eachPrefix } from "./prefixes.js";
@@ -57,7 +57,7 @@ export class DocumentEntries {
     }
     // Explanations are rare, so all are returned and the reader filters them by document.
     const explanations = { ...sequenceRange("n", isOneSequence(prefix) ? prefix : undefined), limit: ROWS_PER_SCAN };
-    for await (const { key } of reading.rows(explanations)) entries.add(auditIndexOf(key));
+    for await (const { key } of reading.rows(explanations)) entries.add(lastNumberOf(key));
     return { entries: [...entries].sort((a, b) => a - b), scanUntil };
   }
 }

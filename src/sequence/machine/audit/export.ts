@@ -6,7 +6,7 @@ import type { NumberRange } from "../../state/series.js";
 import { indexFrom } from "../../state/slot-ranges.js";
 import { decodeCommand } from "../codec/commands.js";
 import { decodeResult } from "../codec/results.js";
-import { auditIndexOf, auditKey, auditRange } from "../codec/row-keys.js";
+import { auditKey, auditRange, lastNumberOf } from "../codec/row-keys.js";
 import type { Reading } from "../reading.js";
 import { auditRows, commandsFor, entryOfRow } from "./audit-rows.js";
 import { withLinks } from "./hash-link.js";
@@ -54,7 +54,7 @@ export async function readExportPage(reading: Reading, query: ExportSelection): 
     const rows = await rowsOfPage(reading, query, { first, last: until });
     const { lines, isOver, reached } = await readLines(reading, rows, query);
     const last = rows.at(-1);
-    const isLast = last === undefined || (rows.length < ENTRIES_PER_PAGE && auditIndexOf(last.key) === reached);
+    const isLast = last === undefined || (rows.length < ENTRIES_PER_PAGE && lastNumberOf(last.key) === reached);
     if (isOver || isLast) return { lines, next: undefined, until };
     if (lines.length > 0) return { lines, next: reached, until };
     first = reached + 1;

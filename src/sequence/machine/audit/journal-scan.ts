@@ -1,6 +1,6 @@
 import type { AuditFilter } from "../../audit-trail.js";
 import { indexFrom } from "../../state/slot-ranges.js";
-import { auditIndexOf, auditRange } from "../codec/row-keys.js";
+import { auditRange, lastNumberOf } from "../codec/row-keys.js";
 import type { Reading } from "../reading.js";
 import type { Candidates } from "./document-entries.js";
 
@@ -82,7 +82,7 @@ async function entriesWithin(
   const found = new Set<number>();
   for (const prefix of sequences) {
     const range = { ...auditRange(prefix, { first, last }), limit: step, reverse: newestFirst };
-    for (const { key } of await reading.page(range)) found.add(auditIndexOf(key));
+    for (const { key } of await reading.page(range)) found.add(lastNumberOf(key));
   }
   return [...found].sort((a, b) => (newestFirst ? b - a : a - b)).slice(0, step);
 }

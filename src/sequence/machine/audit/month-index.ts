@@ -4,7 +4,7 @@ import type { StateRow } from "../../../raft/machine.js";
 import { indexedMonths } from "../../levels.js";
 import { NumbersByDate } from "../../report/numbers-by-date.js";
 import { type ExportedRecord, monthText, readDay, readRanges } from "../../report/records.js";
-import { auditIndexOf, auditRange, monthOfKey, monthRange } from "../codec/row-keys.js";
+import { auditRange, lastNumberOf, monthOfKey, monthRange } from "../codec/row-keys.js";
 import type { Reading } from "../reading.js";
 import { auditRows, entryOfRow } from "./audit-rows.js";
 import { EVERY_MONTH } from "./chain.js";
@@ -97,7 +97,7 @@ export class MonthIndex {
           until = Number.POSITIVE_INFINITY;
           break scan;
         }
-        const index = auditIndexOf(row.key);
+        const index = lastNumberOf(row.key);
         const affected = (await read(row)).flatMap((record) => affectedMonths(record, numbers));
         for (const month of new Set(affected)) months.set(month, extend(months.get(month) ?? [], previous, index));
         previous = index;
@@ -149,7 +149,7 @@ async function indexedSpans(reading: Reading, prefix: string, from: string, to: 
   let openMonth: string | undefined;
   const range = { ...monthRange(prefix, from, to), limit: ROWS_PER_SCAN };
   for await (const { key, value } of reading.rows(range)) {
-    const [index, month] = [auditIndexOf(key), monthOfKey(key)];
+    const [index, month] = [lastNumberOf(key), monthOfKey(key)];
     const first = (openMonth === month ? spans.pop()?.first : undefined) ?? index;
     openMonth = value.length > 0 ? month : undefined;
     spans.push({ first, last: openMonth === undefined ? index : reading.node.appliedIndex() });

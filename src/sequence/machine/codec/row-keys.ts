@@ -164,33 +164,32 @@ export function unfinishedKey(series: SeriesRef): string {
   return `m1/unfinished/${seriesPath(series)}`;
 }
 
+/** The tables whose keys go on with `prefix/period/scope/epoch`. */
+type EpochTable = "left" | "z" | "g" | "i" | "m" | "f" | "j" | "e" | "p" | "u" | "q";
 /** The tables whose keys go on with `prefix/`. */
-type SequenceTable =
-  | "s"
-  | "listed"
-  | "unfinished"
-  | "since"
-  | "left"
-  | "z"
-  | "g"
-  | "r"
-  | "resets"
-  | "a"
-  | "n"
-  | "i"
-  | "m"
-  | "f"
-  | "j"
-  | "e"
-  | "p"
-  | "u"
-  | "q"
-  | "w";
+type SequenceTable = EpochTable | "s" | "listed" | "unfinished" | "since" | "r" | "resets" | "a" | "n" | "w";
 
 /** The rows of one sequence in a table, or those of all. */
 export function sequenceRange(table: SequenceTable, prefix: string | undefined): RowRange {
   const path = prefix === undefined ? `m1/${table}` : `m1/${table}/${prefix}`;
   return { gte: `${path}/`, lt: `${path}0` };
+}
+
+/** The rows of all epochs of a series in a table, oldest first. */
+export function allEpochsRange(table: EpochTable, series: SeriesRef): RowRange {
+  const path = `m1/${table}/${seriesPath(series)}`;
+  return { gte: `${path}/`, lt: `${path}0` };
+}
+
+/** The rows of the series' epoch, in a table whose keys have more parts after the epoch. */
+export function epochRange(table: "left" | "g" | "i" | "m" | "j" | "e" | "u", series: Series): RowRange {
+  const path = `m1/${table}/${seriesPath(series)}/${fixed(series.epoch)}`;
+  return { gte: `${path}/`, lt: `${path}0` };
+}
+
+/** The counter, epoch or entry that a key ends with. */
+export function lastNumberOf(key: string): number {
+  return Number(key.slice(-WIDTH));
 }
 
 /** The series in a key of a table that is keyed by series. A long scope key comes back as its hash. */
@@ -231,26 +230,16 @@ export function runKey(series: Series): string {
   return `m1/g/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(series.sealedRuns)}`;
 }
 
-/** The finished runs of all epochs of a series, oldest first. */
-export function runsRange(series: SeriesRef): RowRange {
-  return { gte: `m1/g/${seriesPath(series)}/`, lt: `m1/g/${seriesPath(series)}0` };
-}
-
 export function slotKey(series: SeriesRef & Pick<Series, "epoch">, first: number): string {
   return `m1/i/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(first)}`;
 }
 
 /**
- * The slot rows (m1/i) of all epochs of a series, oldest first. Each is keyed by a counter, and names the log entry
- * that drew or skipped the slots starting there.
+ * The slot rows (m1/i) of earlier epochs and, with a counter, those of this epoch that start at or before it. Each is
+ * keyed by a counter, and names the log entry that drew or skipped the slots starting there.
  */
-export function slotRange(series: SeriesRef): RowRange {
-  return { gte: `m1/i/${seriesPath(series)}/`, lt: `m1/i/${seriesPath(series)}0` };
-}
-
-/** The slot rows of earlier epochs and, with a counter, those of this epoch that start at or before it. */
 export function slotRangeUpTo(series: SeriesRef, epoch: number, counter?: number): RowRange {
-  const { gte } = slotRange(series);
+  const { gte } = allEpochsRange("i", series);
   return { gte, lt: `${gte}${fixed(epoch)}/${counter === undefined ? "" : `${fixed(counter)}!`}` };
 }
 
@@ -279,27 +268,13 @@ export function fillsKey(series: Series): string {
   return `m1/f/${seriesPath(series)}/${fixed(series.epoch)}`;
 }
 
-/** The fills of all epochs of a series, oldest first. */
-export function fillsRange(series: SeriesRef): RowRange {
-  return { gte: `m1/f/${seriesPath(series)}/`, lt: `m1/f/${seriesPath(series)}0` };
-}
-
-export function epochOfFills(key: string): number {
-  return Number(key.slice(-WIDTH));
-}
-
 export function filledSlotKey(series: Series, first: number): string {
   return `m1/j/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(first)}`;
 }
 
-/** The rows of filled slots of all epochs of a series, oldest first. */
-export function filledSlotRange(series: SeriesRef): RowRange {
-  return { gte: `m1/j/${seriesPath(series)}/`, lt: `m1/j/${seriesPath(series)}0` };
-}
-
 /** Rows of filled slots of one epoch that begin no later than the counter. */
 export function filledSlotRangeUpTo(series: SeriesRef, epoch: number, counter: number): RowRange {
-  const gte = `${filledSlotRange(series).gte}${fixed(epoch)}/`;
+  const gte = `${allEpochsRange("j", series).gte}${fixed(epoch)}/`;
   return { gte, lt: `${gte}${fixed(counter)}!` };
 }
 
@@ -311,12 +286,6 @@ export function marksKey(series: Series, first: number): string {
 export function marksRangeUpTo(series: SeriesRef, epoch: number, counter: number): RowRange {
   const gte = `m1/e/${seriesPath(series)}/${fixed(epoch)}/`;
   return { gte, lt: `${gte}${fixed(counter)}!` };
-}
-
-/** All rows of marks in the series' epoch. */
-export function marksRangeFrom(series: Series): RowRange {
-  const path = `m1/e/${seriesPath(series)}/${fixed(series.epoch)}`;
-  return { gte: `${path}/`, lt: `${path}0` };
 }
 
 export function correctedDateKey(series: Series, counter: number): string {
@@ -406,11 +375,6 @@ export function explainedDrawKey(
 export function explainedDrawRange({ index, ordinal }: ChangePosition, counter: number | undefined): RowRange {
   const path = `m1/notes/${index}-${ordinal}/${counter ?? ""}`;
   return { gte: `${path}/`, lt: `${path}0` };
-}
-
-/** The entry that a row of the audit trail or of explanations stands for. */
-export function auditIndexOf(key: string): number {
-  return Number(key.slice(-WIDTH));
 }
 
 function seriesPath({ prefix, period, scopeKey }: SeriesRef): string {

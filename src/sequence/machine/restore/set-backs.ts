@@ -1,7 +1,7 @@
 import type { StateRow } from "../../../raft/machine.js";
 import { CLUSTER } from "../../text.js";
 import { decodeClock } from "../codec/clock.js";
-import { auditIndexOf, auditRange, CLOCK_KEY } from "../codec/row-keys.js";
+import { auditRange, CLOCK_KEY, lastNumberOf } from "../codec/row-keys.js";
 
 /**
  * The indexes of the entries that may be set-backs: those in the cluster's own audit trail after `start`, up to the
@@ -18,7 +18,7 @@ export async function possibleSetBacks(
   let last = 0;
   for await (const rows of pages) {
     for (const { key, value } of rows) {
-      if (key >= gte && key < lt) audited.push(auditIndexOf(key));
+      if (key >= gte && key < lt) audited.push(lastNumberOf(key));
       // This row has the index of the last set-back. Earlier ones are somewhere among the audited entries before it.
       else if (key === CLOCK_KEY) last = decodeClock(value);
     }

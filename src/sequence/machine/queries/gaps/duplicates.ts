@@ -4,7 +4,7 @@ import { mayShareTexts } from "../../../definition-checks/uniqueness.js";
 import type { NumberSlot } from "../../../format/parse.js";
 import type { Run, Series, SeriesRef } from "../../../state/series.js";
 import { sizeOf } from "../../../state/slot-ranges.js";
-import { epochOfFills, epochOfRow, fillsRange, runsRange, seriesKey, seriesRange } from "../../codec/row-keys.js";
+import { allEpochsRange, epochOfRow, lastNumberOf, seriesKey, seriesRange } from "../../codec/row-keys.js";
 import { seriesOfRow } from "../../codec/rows.js";
 import type { Reading } from "../../reading.js";
 import { findInSequence, formerDefinitions, numbersAt, slotsOf } from "../numbers/number-search.js";
@@ -220,11 +220,11 @@ export async function allRuns(reading: Reading, place: SeriesRef, current: Serie
   const open = current?.run && { ...current.run, epoch: current.epoch };
   // Most series have only their open run, and a month of daily counters has thousands of them.
   if (open?.epoch === 0 && current?.sealedRuns === 0 && !current.hasFills) return runs.concat(open);
-  for await (const { key, value } of reading.rows({ ...runsRange(place), limit: ROWS_PER_SCAN })) {
+  for await (const { key, value } of reading.rows({ ...allEpochsRange("g", place), limit: ROWS_PER_SCAN })) {
     runs.push({ ...StoredRun.decode(value), epoch: epochOfRow(key) });
   }
-  for await (const { key, value } of reading.rows({ ...fillsRange(place), limit: 1 })) {
-    for (const run of StoredFills.decode(value).runs) runs.push({ ...run, epoch: epochOfFills(key), isFill: true });
+  for await (const { key, value } of reading.rows({ ...allEpochsRange("f", place), limit: 1 })) {
+    for (const run of StoredFills.decode(value).runs) runs.push({ ...run, epoch: lastNumberOf(key), isFill: true });
   }
   // The open run may have been sealed meanwhile.
   if (open !== undefined && !runs.some(({ first, epoch }) => first === open.first && epoch === open.epoch))

@@ -16,17 +16,16 @@ import type { Series, SeriesRef } from "../../../state/series.js";
 import { scopeKeyOf } from "../../../state/series-identity.js";
 import { indexFrom, replaceSlots, type SlotRange, within } from "../../../state/slot-ranges.js";
 import {
+  allEpochsRange,
   auditKey,
   auditRange,
   epochOfRow,
   explainedDrawRange,
-  filledSlotRange,
   filledSlotRangeUpTo,
   marksRangeUpTo,
   positionOfKey,
   resetRange,
   slotKey,
-  slotRange,
   slotRangeUpTo,
 } from "../../codec/row-keys.js";
 import { decodeMarks } from "../../codec/rows.js";
@@ -310,7 +309,7 @@ export class SlotHistory {
     const found = this.#reading.tables.series(prefix, period, scopeKey);
     if (found?.epoch === 0 && !found.hasFills) return [...new Set(await this.#nearestEntries(series, 0, counter))];
     const entries = new Set<number>();
-    let newest = await this.#lastRow(slotRange(series));
+    let newest = await this.#lastRow(allEpochsRange("i", series));
     for (let epochs = 0; newest !== undefined && epochs < EPOCHS_MAX; epochs++) {
       const epoch = epochOfRow(newest.key);
       entries.add(StoredSlotIndex.decode(newest.value).index);
@@ -318,7 +317,7 @@ export class SlotHistory {
       newest = await this.#lastRow(slotRangeUpTo(series, epoch));
     }
     // An epoch can have fills without a slot row.
-    const fills = filledSlotRange(series);
+    const fills = allEpochsRange("j", series);
     newest = await this.#lastRow(fills);
     for (let epochs = 0; newest !== undefined && epochs < EPOCHS_MAX; epochs++) {
       const upToCounter = filledSlotRangeUpTo(series, epochOfRow(newest.key), counter);

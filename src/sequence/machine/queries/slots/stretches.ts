@@ -3,7 +3,7 @@ import { marksOfShortRun, type SlotMark, stateOf } from "../../../slots/slots.js
 import type { NumberRange, Run, Series } from "../../../state/series.js";
 import { indexFrom, type SlotRange, within } from "../../../state/slot-ranges.js";
 import type { SlotState } from "../../../state/slot-states.js";
-import { marksKey, marksRangeFrom, marksRangeUpTo } from "../../codec/row-keys.js";
+import { epochRange, marksKey, marksRangeUpTo } from "../../codec/row-keys.js";
 import { decodeMarks } from "../../codec/rows.js";
 import type { Pace, Reading } from "../../reading.js";
 import { SlotHistory } from "./slot-history.js";
@@ -138,7 +138,7 @@ async function* marksFrom({ reading, series }: Walk, run: Run, counter: number):
   const upTo = marksRangeUpTo(series, series.epoch, counter);
   const [row] = await reading.page({ ...upTo, limit: 1, reverse: true });
   const gte = row?.key ?? marksKey(series, counter);
-  const range = { ...marksRangeFrom(series), gte, limit: MARK_ROWS_PER_SCAN };
+  const range = { ...epochRange("e", series), gte, limit: MARK_ROWS_PER_SCAN };
   for await (const { value } of reading.rows(range)) yield decodeMarks(value);
 }
 
