@@ -57,7 +57,7 @@ const NOT_CALLED =
 t.test("every response that the API describes is accepted with only its required fields", async (t) => {
   const shapes = (await describedShapes(t)).filter(({ path }) => !NOT_CALLED.test(path));
   const rejected = shapes.filter((shape) => !isAccepted(shape));
-  t.same(rejected, [], "OWN_FIELDS in src/client/rest/own-responses.ts covers the API");
+  t.same(rejected, [], "the tables in src/client/rest/own-responses.ts cover the API");
   t.ok(shapes.length > 90, `${shapes.length} responses`);
   const fields = ["login_url", "next", "message", "status", "success"];
   t.same(

@@ -45,9 +45,9 @@ async function compare(world: NumberingWorld, queries: readonly Question[]): Pro
   const fresh = new SequenceQueries(state, new SequenceMachine(state), node);
   const expected = await Promise.all(queries.map((asked) => fresh.run(...asked, time, level)));
   deepStrictEqual(JSON.parse(JSON.stringify(answers)), JSON.parse(JSON.stringify(expected)));
-  for (const answer of answers) {
+  for (const [place, answer] of answers.entries()) {
     const { numbers = [], unfinishedImports = [], nearestByName = [] } = Object(answer);
-    seen.numbers += numbers.length;
+    if (Object.is(queries[place]?.[0], findNumber)) seen.numbers += numbers.length;
     seen.imports += unfinishedImports.length;
     seen.limits += nearestByName.length;
   }

@@ -1,28 +1,18 @@
-import { DECLARED_LONG_READS, DECLARED_ROUTES } from "../../generated/routes.js";
+import { DECLARED_CLIENT_ROUTES } from "../../generated/routes.js";
 import { invalid } from "../arguments.js";
 import type { QueryValue } from "./core.js";
 
 /**
- * The method and path of each endpoint, by its name in /openapi.json. If the compiler reports a missing one,
- * `npm run build` regenerates DECLARED_ROUTES.
+ * The method and path of each endpoint that the fetch client calls, by its name in /openapi.json. `npm run build`
+ * generates the declared ones with scripts/routes.mjs.
  */
-export const ROUTES = {
-  ...DECLARED_ROUTES,
-  drawNumber: "POST /next",
-  drawNumbers: "POST /batch",
-  listEvents: "GET /events",
-  exportRecords: "GET /export/:prefix",
-  downloadBackup: "GET /cluster/backup",
-};
+export const CLIENT_ROUTES = { ...DECLARED_CLIENT_ROUTES, drawNumber: "POST /next", drawNumbers: "POST /batch" };
 
-export type Route = keyof typeof ROUTES;
-
-/** The endpoints that send heartbeats while they work, and aren't ended by a default deadline. */
-const LONG_READS: readonly Route[] = [...DECLARED_LONG_READS, "listEvents"];
+export type Route = keyof typeof CLIENT_ROUTES;
 
 /** Puts each field into the path, the query or the body. The path is relative to /api/v1. */
-export function toHttp(name: Route, request: object) {
-  const [method, route = "", ...inQuery] = ROUTES[name].split(/[ ?&]/) as ["GET" | "POST" | "DELETE", ...string[]];
+export function toHttp(declared: string, request: object) {
+  const [method, route = "", ...inQuery] = declared.split(/[ ?&]/) as ["GET" | "POST" | "DELETE", ...string[]];
   const path = route.replace(/:(\w+)/g, (_, field: string) => segment(Reflect.get(request, field) ?? "", field));
   const others = Object.entries(request).filter(([field]) => !route.split("/").includes(`:${field}`));
   const isInBody = ([field]: [string, unknown]) => method === "POST" && !inQuery.includes(field);
@@ -31,7 +21,6 @@ export function toHttp(name: Route, request: object) {
     method,
     path,
     query,
-    ...(LONG_READS.includes(name) && { isLongRead: true }),
     ...(method === "POST" && { body: Object.fromEntries(others.filter(isInBody)) }),
   };
 }

@@ -9,7 +9,7 @@ import { LanesByCaller, randomUuid } from "../idempotency-lanes.js";
 import { subjectOf, type Token, withToken } from "../token.js";
 import type { Call, RequestOf, ResponseOf, RpcName } from "../transport.js";
 import { explainUnreached, type Fetch, originOf, RestError, sendJson, withReplayed } from "./core.js";
-import { type Route, toHttp } from "./routes.js";
+import { CLIENT_ROUTES, type Route, toHttp } from "./routes.js";
 
 export interface FolioClientOptions {
   /** The nodes' REST addresses, such as https://folio-1:8080 or https://gateway/folio. Calls go to each in turn, and fail over. */
@@ -169,7 +169,7 @@ function list(route: Route, field: string, defaults?: Json): RestCall {
 const DRAWN = { replayed: false, created: false };
 
 /** The RPCs that have no route of the same name, except those that the fetch client never calls. */
-type RenamedRpc = Exclude<RpcName, Route | "streamNext" | "watch" | "healthCheck">;
+type RenamedRpc = Exclude<RpcName, Route | "streamNext" | "watch" | "exportRecords" | "healthCheck">;
 
 /** The RPCs whose route has another name or other fields. Any other RPC goes to the route with its name. */
 const CALLS: Record<RenamedRpc, RestCall> & Partial<Record<RpcName, RestCall>> = {
@@ -260,7 +260,7 @@ async function updateConfig({ config: given, expected_version: _, ...request }: 
 
 function toRequest(route: Route | "health", fields: Json) {
   if (route === "health") return { path: "health" };
-  const call = toHttp(route, fields);
+  const call = toHttp(CLIENT_ROUTES[route], fields);
   return { ...call, path: `api/v1${call.path}` };
 }
 

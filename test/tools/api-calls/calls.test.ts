@@ -1,7 +1,6 @@
 import { spawnSync } from "node:child_process";
 import t from "tap";
-import { ROUTES } from "../../../src/client/rest/routes.js";
-import { type Api, callWith } from "../../../src/tools/api-calls/calls.js";
+import { type Api, callWith, ROUTES } from "../../../src/tools/api-calls/calls.js";
 import { collect, items, pages } from "../../../src/tools/api-calls/pages.js";
 import { inlinedOpenApi } from "../../server/api/harness/openapi.js";
 import { startTestServer } from "../../server/api/harness/rest.js";

@@ -104,7 +104,7 @@ t.test("each kind of audit record includes its own fields, named as in the API c
   const commands = [
     batch("SG", 2, { provenance }),
     reset("SG", 9, { provenance, reason: "x" }),
-    configure("SG", { padding: 4 }, { provenance }),
+    configure("SG", { padding: 4, timeZone: "UTC", zoneTransitions: [{ from: 0, offsetSeconds: 0 }] }, { provenance }),
     draw("SG"),
   ];
   for (const command of commands) {
@@ -161,7 +161,7 @@ t.test("each kind of audit record includes its own fields, named as in the API c
       time: "2026-11-20T08:00:00.002Z",
       ...whoAnswered,
       version: 2,
-      change: { padding_length: 4 },
+      change: { padding_length: 4, time_zone: "UTC" },
     },
   ]);
 });
