@@ -1,4 +1,5 @@
 import t from "tap";
+import * as allQueries from "../../../src/sequence/public/queries.js";
 import {
   listDefinitions,
   listRecords,
@@ -33,6 +34,21 @@ t.test("every query returns 'absent' for an unknown prefix", async (t) => {
   t.same(await world.query(readDefinition, { prefix: "SG" }), { kind: "absent" });
   t.same(await world.query(previewNumbers, { prefix: "SG", scope: NOWHERE, count: 1 }), { kind: "absent" });
   t.same(await world.query(listRecords, { prefix: "SG", after: "", limit: 1, filter: {} }), { kind: "absent" });
+});
+
+t.test("the queries that can read much of the state are marked as long", async (t) => {
+  const long = Object.entries(allQueries).filter(([, query]) => Object(query).isLong?.({ prefix: "INV" }));
+  t.same(long.map(([name]) => name).sort(), [
+    "buildPeriodReport",
+    "countMonths",
+    "exportRecords",
+    "findPeriodEntries",
+    "listGaps",
+    "listOverlaps",
+    "listRecords",
+    "listScopeSpellings",
+    "validateSeries",
+  ]);
 });
 
 t.test("a status query returns the current series' counter and the total issued across all series", async (t) => {

@@ -152,11 +152,11 @@ t.test("concurrent searches take turns: only one does a slice of work per event 
     await systemPause();
     waiting--;
   });
-  const search = { prefix: "BIG", ...SEARCH } as const;
-  await Promise.all(
-    ["a", "b", "c", "d"].map((callerKey) => backend.query(listRecords, search, "local", { callerKey })),
-  );
-  t.equal(waitingMax, 1);
+  for (const [name, queryOf] of Object.entries(LONG_READS)) {
+    waitingMax = 0;
+    await Promise.all(["a", "b", "c"].map((callerKey) => backend.query(...queryOf("BIG"), "local", { callerKey })));
+    t.equal(waitingMax, 1, name);
+  }
 });
 
 t.test("a read whose caller has disconnected fails no other read", async (t) => {
