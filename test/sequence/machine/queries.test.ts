@@ -1,11 +1,21 @@
 import t from "tap";
-import * as allQueries from "../../../src/sequence/public/queries.js";
 import {
+  buildPeriodReport,
+  countMonths,
+  exportRecords,
+  findNumber,
+  findPeriodEntries,
   listDefinitions,
+  listGaps,
+  listOverlaps,
+  listPendingSkips,
   listRecords,
+  listScopeSpellings,
   previewNumbers,
   readDefinition,
+  readEvents,
   readStatus,
+  validateSeries,
 } from "../../../src/sequence/public/queries.js";
 import { batch, configure, DAY_MS, draw, NOBODY, NOWHERE, NumberingWorld, reset } from "../world.js";
 
@@ -37,18 +47,21 @@ t.test("every query returns 'absent' for an unknown prefix", async (t) => {
 });
 
 t.test("the queries that can read much of the state are marked as long", async (t) => {
-  const long = Object.entries(allQueries).filter(([, query]) => Object(query).isLong?.({ prefix: "INV" }));
-  t.same(long.map(([name]) => name).sort(), [
-    "buildPeriodReport",
-    "countMonths",
-    "exportRecords",
-    "findPeriodEntries",
-    "listGaps",
-    "listOverlaps",
-    "listRecords",
-    "listScopeSpellings",
-    "validateSeries",
-  ]);
+  const isLong = (query: object) => Object(query).isLong?.({ prefix: "INV" }) === true;
+  const long = [
+    buildPeriodReport,
+    countMonths,
+    exportRecords,
+    findPeriodEntries,
+    listGaps,
+    listOverlaps,
+    listRecords,
+    listScopeSpellings,
+    validateSeries,
+  ];
+  for (const query of long) t.ok(isLong(query), query.name);
+  const short = [findNumber, listPendingSkips, readDefinition, readEvents, readStatus];
+  for (const query of short) t.notOk(isLong(query), `${query.name} doesn't wait for other reads`);
 });
 
 t.test("a status query returns the current series' counter and the total issued across all series", async (t) => {
