@@ -18,7 +18,7 @@ export interface DocumentOwner {
   readonly name: string;
   /** Completes "NUMBER belongs to …". */
   readonly document: string;
-  /** What to do instead of releasing a document's number. */
+  /** Advice for a caller who tries to release a document's number. */
   readonly insteadOfRelease: string;
 }
 

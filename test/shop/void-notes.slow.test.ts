@@ -1,6 +1,7 @@
 import t, { type Test } from "tap";
 import { formatCivilDate } from "../../src/sequence/definition/civil-date.js";
-import { findNumber, toNumberRef } from "../../src/sequence/public/queries.js";
+import { findNumber } from "../../src/sequence/public/queries.js";
+import { toNumberRef } from "../../src/sequence/public/requests.js";
 import { stockOf } from "./api/inventory/stock-edge.js";
 import { stockUp } from "./api/orders/services.js";
 import { CART, openShop, SINGLE } from "./api/whole-shop.js";

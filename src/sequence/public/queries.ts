@@ -27,9 +27,9 @@ export * from "../machine/queries/sequences/unfinished-imports.js";
 // What queries take and return
 
 export type { AuditFilter, EventRecord, FormattedNumber } from "../audit-trail.js";
-export { type ConfigureDryRun, MOVING_SETTINGS } from "../change-advice.js";
+export type { ConfigureDryRun } from "../change-advice.js";
 export type { ChainHead } from "../checkpoint-text.js";
-export { type DocumentOwner, documentOf, FOUND_MAX, type FoundNumber, toNumberRef } from "../found-number.js";
+export type { DocumentOwner, FoundNumber } from "../found-number.js";
 export type { ExportPage, ExportSelection } from "../machine/audit/export.js";
 export type { EventSearch, RecordSearch } from "../machine/audit/reader.js";
 export { type Absent, isAbsent, type OrShared } from "../machine/queries/existence.js";

@@ -3,6 +3,7 @@
 // Commands and their results
 
 export type { LastListed, UnfinishedImport } from "../bounds/bounds.js";
+export { MOVING_SETTINGS } from "../change-advice.js";
 export {
   type ChangeKey,
   type Command,
@@ -19,6 +20,7 @@ export {
 } from "../command.js";
 export { FORMAT_CHANGES_FIELD, RESET_COUNTERS_FIELD, restartRefusal } from "../commands/configure.js";
 export type { Reserved } from "../commands/reserve.js";
+export { documentOf, FOUND_MAX, toNumberRef } from "../found-number.js";
 export type {
   ClockSetBack,
   CommandResult,

@@ -1,6 +1,6 @@
 import type { ScopeValues } from "../../sequence/public/definitions.js";
-import { type FoundNumber, findCounter, toNumberRef } from "../../sequence/public/queries.js";
-import type { Provenance } from "../../sequence/public/requests.js";
+import { type FoundNumber, findCounter } from "../../sequence/public/queries.js";
+import { type Provenance, toNumberRef } from "../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../api/backend.js";
 import { expectResult, queryExisting } from "../api/endpoint/results.js";
 import { drawnSiteOf, isEqual } from "../api/numbers/resolve-number.js";

@@ -8,9 +8,8 @@ import {
   findDocument,
   findNumber,
   isAbsent,
-  toNumberRef,
 } from "../../sequence/public/queries.js";
-import type { Draw, Void } from "../../sequence/public/requests.js";
+import { type Draw, toNumberRef, type Void } from "../../sequence/public/requests.js";
 import type { Backend } from "../../server/api/backend.js";
 import { provenance } from "../../server/api/schema/caller.js";
 import type { Author, NumberStatus } from "../api/orders/backend.js";

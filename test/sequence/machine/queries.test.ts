@@ -46,7 +46,7 @@ t.test("every query returns 'absent' for an unknown prefix", async (t) => {
   t.same(await world.query(listRecords, { prefix: "SG", after: "", limit: 1, filter: {} }), { kind: "absent" });
 });
 
-t.test("the queries that can read much of the state are marked as long", async (t) => {
+t.test("scans of many rows are marked as long reads, which a node queues, and quick lookups are not", async (t) => {
   const isLong = (query: object) => Object(query).isLong?.({ prefix: "INV" }) === true;
   const long = [
     buildPeriodReport,

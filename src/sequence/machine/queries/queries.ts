@@ -17,7 +17,7 @@ export interface Query<Fields, Answer> {
   readonly isLong?: (fields: Fields) => boolean;
 }
 
-/** What a node remembers from one query to the next. */
+/** The indexes and scans that a node keeps from one query to the next. */
 export interface Caches {
   readonly cursors: EventCursors;
   readonly documents: DocumentEntries;

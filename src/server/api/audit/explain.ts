@@ -1,7 +1,8 @@
 import { Type } from "typebox";
 import { formatCivilDate } from "../../../sequence/definition/civil-date.js";
-import { documentOf, findNumber } from "../../../sequence/public/queries.js";
+import { findNumber } from "../../../sequence/public/queries.js";
 import { positionOf } from "../../../sequence/public/reports.js";
+import { documentOf } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { fullNumberField, messageIdField, prefixField, reasonField, textField } from "../schema/fields.js";

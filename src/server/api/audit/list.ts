@@ -1,7 +1,8 @@
 import { type Static, Type } from "typebox";
 import { EMPTY_SCOPE } from "../../../sequence/public/definitions.js";
-import { documentOf, findCounter, isAbsent, listRecords } from "../../../sequence/public/queries.js";
+import { findCounter, isAbsent, listRecords } from "../../../sequence/public/queries.js";
 import type { AuditRecord } from "../../../sequence/public/reports.js";
+import { documentOf } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";

@@ -4,8 +4,6 @@ import { invariant } from "../../../lib/assert.js";
 import { instantText } from "../../../lib/time.js";
 import { isOneSequence, isPattern, isUuid, tenantOf } from "../../../sequence/public/names.js";
 import {
-  documentOf,
-  FOUND_MAX,
   type FoundDocument,
   type FoundNumber,
   type FoundNumbers,
@@ -14,6 +12,7 @@ import {
   isAbsent,
   searchCounter,
 } from "../../../sequence/public/queries.js";
+import { documentOf, FOUND_MAX } from "../../../sequence/public/requests.js";
 import { recordJson, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, defineRpc } from "../endpoint/endpoint.js";

@@ -8,10 +8,9 @@ import {
   findNumber,
   listRecords,
   readDefinition,
-  toNumberRef,
 } from "../../../sequence/public/queries.js";
 import { type AuditRecord, positionOf } from "../../../sequence/public/reports.js";
-import type { NumberRef, Provenance } from "../../../sequence/public/requests.js";
+import { type NumberRef, type Provenance, toNumberRef } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { queryExisting } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";

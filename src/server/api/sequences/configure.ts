@@ -13,13 +13,17 @@ import {
   type ConfigureDryRun,
   isAbsent,
   listRecords,
-  MOVING_SETTINGS,
   readDefinition,
   readStatus,
   type Status,
   tryDefinitions,
 } from "../../../sequence/public/queries.js";
-import { type Configure, type Configured, RESET_COUNTERS_FIELD } from "../../../sequence/public/requests.js";
+import {
+  type Configure,
+  type Configured,
+  MOVING_SETTINGS,
+  RESET_COUNTERS_FIELD,
+} from "../../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { noticeOr } from "../endpoint/after-commit.js";
 import type { EndpointContext } from "../endpoint/context.js";

@@ -277,12 +277,15 @@ t.test("reading a definition with or_shared says whether the tenant's sequence w
   t.equal(await wasDeleted("gone:INV"), undefined);
 });
 
-t.test("a tenant's deleted sequence has no period report, even with or_shared", async (t) => {
-  const { post, callRest, get } = await withShared(t);
-  await post("/tenants/gone");
-  await callRest("DELETE", "/sequences/gone:INV?reason=left");
-  t.match(await get("/periods/gone:INV/report?period=2026-10&or_shared=true"), { code: "NOT_FOUND" });
-});
+t.test(
+  "a period report for a tenant's deleted sequence returns 404, and doesn't fall back to the shared definition",
+  async (t) => {
+    const { post, callRest, get } = await withShared(t);
+    await post("/tenants/gone");
+    await callRest("DELETE", "/sequences/gone:INV?reason=left");
+    t.match(await get("/periods/gone:INV/report?period=2026-10&or_shared=true"), { code: "NOT_FOUND" });
+  },
+);
 
 t.test("tenants are listed in pages, and a restricted key sees only its own", async (t) => {
   const { world, get, tenants, make } = await withShared(t);
