@@ -17,12 +17,10 @@ COPY docs/examples docs/examples
 COPY src src
 COPY cluster cluster
 RUN node scripts/prepare.mjs --folio && node scripts/sbom.mjs --manifests > sbom.cdx.json
-# A node can't write its code cache in the final image, so one is started here, with the same flags as there.
-# Without --foreground, `timeout` passes a signal on twice, and a second signal makes the node exit with 1.
-RUN HOST=127.0.0.1 TIME_ZONE=UTC DATA_DIR=/tmp/data PORT=18080 GRPC_PORT=19090 PEER_PORT=17070 \
-  timeout --foreground 300 node --no-memory-reducer dist/bin/folio/main.js node & \
-  until [ -f dist/bin/folio/code-cache/"$(node -p 'process.version + "-" + process.arch')" ]; do kill -0 $! || exit 1; sleep 1; done; \
-  kill $! && wait $!
+# A node can't write its code cache in the final image, so it is filled here. It only serves the same user and flags.
+RUN install -d -o 1000 dist/bin/folio/code-cache \
+  && setpriv --reuid=1000 node --no-memory-reducer dist/bin/folio/main.js node --help > /dev/null \
+  && chmod -R a+rX dist/bin/folio/code-cache
 
 # Node and what runs: no npm, no compiler.
 FROM debian:bookworm-slim

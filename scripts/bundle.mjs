@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 // Bundles `folio` and its libraries into a few files instead of 1600. Finding and loading those files was most of a node's
-// startup time, and users don't have to install them. Tests bundle earlier versions the same way:
+// startup time, and users don't have to install them. Tests bundle changed sources the same way:
 // bundle.mjs [ENTRY FOLDER], with both paths relative to the repository root.
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { build, transform } from "esbuild";
 import { collectLicences } from "./licences.mjs";
@@ -12,8 +12,6 @@ const target = "node20";
 const levelBinding = "classic-level/binding.js";
 /** Native modules, which stay in node_modules as dependencies of the package. */
 const external = [levelBinding, "@node-rs/crc32"];
-/** Dependencies of earlier versions that are no longer installed. The old nodes that tests run never load them. */
-const removedDependencies = ["read-excel-file"];
 
 /** Files that libraries load relative to their own folder. Every library that uses __dirname must be listed here. */
 const libraryFiles = {
@@ -48,10 +46,8 @@ const [entry, folder = "dist/bin/folio"] = process.argv.slice(2);
 const main = entry ?? "src/tools/cli/main.ts";
 /** The ES modules that Node starts: the command line, and the thread of an embedded node. */
 const programs = { main, ...(entry === undefined && { "node-thread": "src/server/node/embedded/node-thread.ts" }) };
-/** `folio node` loads this file by its name, through the code cache. The oldest versions don't have it. */
-const node = join(dirname(main), "serve/node.ts");
 const outdir = join(root, folder);
-/** Source maps are separate files, which an ordinary start never reads. Earlier versions get none, to save tests time. */
+/** Source maps are separate files, which an ordinary start never reads. Tests' builds get none, to save time. */
 const sourceMaps = entry === undefined ? { sourcemap: "external", sourcesContent: false } : {};
 
 /** Lets libraries find their files beside the bundle. */
@@ -90,8 +86,8 @@ const pinnedLevel = {
 const mapComment = (url) => `//# sourceMappingURL=${url}\n`;
 
 /**
- * Turns a chunk into CommonJS, because src/tools/cli/serve/code-cache.ts can't cache the code of ES modules. The
- * replacements must not add or remove lines, or the source map would be wrong.
+ * Turns a chunk into CommonJS, because a node or a command that loads ES modules takes about a fifth longer to start.
+ * The replacements must not add or remove lines, or the source map would be wrong.
  */
 async function toCommonJs(text, inputMap, inputs) {
   // Exports must be getters, because some are assigned after the chunk has loaded. We put them on a prototype, where V8
@@ -143,8 +139,8 @@ mkdirSync(outdir, { recursive: true });
 // esbuild can only split ES modules.
 const { metafile, outputFiles } = await build({
   absWorkingDir: root,
-  entryPoints: { ...programs, ...(existsSync(join(root, node)) && { node }) },
-  external: [...external, ...(entry === undefined ? [] : removedDependencies)],
+  entryPoints: programs,
+  external,
   plugins: [folders, pinnedLevel],
   banner: { js: banner },
   bundle: true,
@@ -173,7 +169,4 @@ await Promise.all(
     else write(`${name}.cjs`, await toCommonJs(text, map, metafile.inputs));
   }),
 );
-// 0.10.0 starts its node from a script with this name.
-const forwarder = '(module, require) => { module.exports = require("./node.cjs"); }';
-if (entry !== undefined) writeFileSync(join(outdir, "node-script.js"), forwarder);
 writeFileSync(join(outdir, "LICENSES.txt"), collectLicences(Object.keys(metafile.inputs)));

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import type { Config } from "./config.js";
 
@@ -23,7 +22,9 @@ export function workerCount(
 ): number {
   // Windows has no Unix sockets through which workers could reach the node.
   if (rateLimitEnabled || exportsTelemetry || platform === "win32") return 0;
-  return frontProcesses === "auto" ? workerCountFor(ownProcessors(), process.constrainedMemory()) : frontProcesses;
+  return frontProcesses === "auto"
+    ? workerCountFor(availableParallelism(), process.constrainedMemory())
+    : frontProcesses;
 }
 
 /**
@@ -34,25 +35,4 @@ export function workerCount(
 export function workerCountFor(processors: number, memory = 0): number {
   if (processors < PROCESSORS_MIN || (memory > 0 && memory < MEMORY_MIN)) return 0;
   return processors < 2 * PROCESSORS_MIN ? WORKERS_BELOW_8_CPUS : WORKERS_FROM_8_CPUS;
-}
-
-/** The processors available to this process. Node accounts for CPU affinity, but not for a container's quota. */
-export function ownProcessors(): number {
-  return Math.min(availableParallelism(), parseCpuQuota(readQuota()));
-}
-
-/** Returns "" on systems without cgroups v2. */
-function readQuota(): string {
-  try {
-    return readFileSync("/sys/fs/cgroup/cpu.max", "utf8");
-  } catch {
-    return "";
-  }
-}
-
-/** @param quota the text of cpu.max: microseconds per period or "max", then the period */
-export function parseCpuQuota(quota: string): number {
-  const [share, period] = quota.trim().split(" ").map(Number);
-  // "max" parses as NaN.
-  return share !== undefined && period !== undefined && share > 0 ? share / period : Number.POSITIVE_INFINITY;
 }

@@ -16,4 +16,4 @@ export { withSecretFiles } from "../config/secret-files.js";
 export { addVariables, readSettingsFile, requireKeysKept } from "../config/settings-file.js";
 export { founderWarnings } from "../config/single-node-check.js";
 export { LOCAL_ZONE } from "../config/time-zone.js";
-export { ownProcessors, workerCount, workerCountFor } from "../config/worker-count.js";
+export { workerCount, workerCountFor } from "../config/worker-count.js";

@@ -1,5 +1,7 @@
 #!/usr/bin/env node
 import { readFileSync } from "node:fs";
+import module from "node:module";
+import { fileURLToPath } from "node:url";
 import { WORKER_MARKER } from "../../lib/worker-marker.js";
 import { exitCode } from "../api-calls/exit-code.js";
 import { ignoreHangup, ignoreStopSignals } from "./base/signals.js";
@@ -29,8 +31,9 @@ if (args.length === 1 && args[0] === "--version") {
 
 /** A node loads no other command and reuses compiled code, because callers wait while it restarts. */
 async function runNode(): Promise<number> {
-  const { runCached } = await import("./serve/code-cache.js");
-  const file = new URL("node.cjs", import.meta.resolve("#folio"));
-  const { exports, saveCode } = runCached<typeof import("./serve/node.js")>(file);
-  return exports.runFolio(version, args, saveCode);
+  // Node 20 has no such cache. Its default folder is in /tmp, where another user could plant code. If this folder can't
+  // be written, the start is only slower.
+  const { enableCompileCache } = module as { enableCompileCache?: (folder: string) => unknown };
+  enableCompileCache?.(fileURLToPath(new URL("code-cache", import.meta.url)));
+  return (await import("./serve/node.js")).runFolio(version, args);
 }

@@ -81,12 +81,24 @@ export function programOfVersion(commit: string): string {
   return program;
 }
 
+/**
+ * Unpacks 0.24.0's scripts into a folder. Its bundler knows the entry points and dependencies of all earlier versions.
+ * @returns the path of that bundler, which takes paths relative to the folder
+ */
+function bundlerOf024(folder: string): string {
+  inRoot("git", ["archive", "--output", `${folder}/scripts.tar`, "918096df", "scripts"]);
+  inRoot("tar", ["-xf", `${folder}/scripts.tar`, "-C", folder]);
+  return `${folder}/scripts/bundle.mjs`;
+}
+
 /** Builds the copy of SOURCES in a folder, given relative to the checkout. @returns the path of its `folio` */
 export function bundleSources(folder: string): string {
   // The node reads the console's files at startup. Their content doesn't matter here.
   cpSync(join(ROOT, "dist/bin/console"), join(ROOT, folder, "dist/bin/console"), { recursive: true });
   // Up to 0.24.0, the command line wasn't in src/tools.
-  const cli = existsSync(join(ROOT, folder, "src/tools")) ? "src/tools/cli" : "src/cli";
-  inRoot(process.execPath, ["scripts/bundle.mjs", `${folder}/${cli}/main.ts`, `${folder}/${BUNDLE}`]);
+  const parameters = existsSync(join(ROOT, folder, "src/tools"))
+    ? ["scripts/bundle.mjs", `${folder}/src/tools/cli/main.ts`, `${folder}/${BUNDLE}`]
+    : [bundlerOf024(folder), "src/cli/main.ts", BUNDLE];
+  inRoot(process.execPath, parameters);
   return join(ROOT, folder, BUNDLE, "main.js");
 }

@@ -1,5 +1,5 @@
 import t from "tap";
-import { parseCpuQuota, workerCount, workerCountFor } from "../../../src/server/config/worker-count.js";
+import { workerCount, workerCountFor } from "../../../src/server/config/worker-count.js";
 
 const GIBIBYTE = 2 ** 30;
 
@@ -14,13 +14,6 @@ t.test("by default, the worker count is based on the CPUs that the main process 
   );
   t.equal(workerCountFor(16, GIBIBYTE / 2), 0, "a container with little memory gets no workers");
   t.equal(workerCountFor(16, GIBIBYTE), 3);
-});
-
-t.test("the worker count respects a container's CPU quota", async (t) => {
-  // The format is that of cgroup's cpu.max: the allowed CPU time, then the period, both in microseconds.
-  t.equal(parseCpuQuota("150000 100000\n"), 1.5);
-  t.equal(parseCpuQuota("max 100000\n"), Number.POSITIVE_INFINITY);
-  t.equal(parseCpuQuota(""), Number.POSITIVE_INFINITY);
 });
 
 t.test(

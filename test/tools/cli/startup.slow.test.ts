@@ -60,14 +60,13 @@ t.test("only the commands for a table load pg", async (t) => {
   }
 });
 
-t.test("an embedded node doesn't use the code cache, or load pg", async (t) => {
+t.test("an embedded node doesn't load pg", async (t) => {
   const scratch = t.testdir();
   const program = `
     const { startNode } = await import("${new URL("package/server/node/embedded/start-node.js", DIST)}");
     await (await startNode({ dataDir: process.argv[1] })).close();`;
   const loaded = await sourcesLoadedBy(scratch, ["--input-type=module", "-e", program, join(scratch, "data")]);
   t.ok(loaded.includes(SERVER));
-  t.notOk(loaded.includes("src/tools/cli/serve/code-cache.ts"));
   t.notOk(loaded.some(isPg));
 });
 

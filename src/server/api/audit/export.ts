@@ -4,6 +4,7 @@ import { Type } from "typebox";
 import type { ExportRecordsResponse } from "../../../generated/sequentialid/sequential_id.js";
 import { invariant } from "../../../lib/assert.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../../lib/csv-writer.js";
+import { WorkbookWriter } from "../../../lib/xlsx-writer.js";
 import { fileStem } from "../../../sequence/public/names.js";
 import type { Backend } from "../backend.js";
 import { requestReader } from "../endpoint/messages.js";
@@ -73,7 +74,7 @@ const ROWS_PER_SLICE = 100;
 type PageWriter = (page: RecordPage) => Promise<string | Uint8Array>;
 
 /** Creates a writer for one export. Pass it the pages in order. */
-async function exportWriter(format: keyof typeof EXPORT_TYPES): Promise<PageWriter> {
+function exportWriter(format: keyof typeof EXPORT_TYPES): PageWriter {
   if (format === "ndjson") return async ({ lines }) => lines.map((line) => `${line}\n`).join("");
   return format === "csv" ? csvWriter() : workbookWriter();
 }
@@ -87,9 +88,7 @@ function csvWriter(): PageWriter {
   };
 }
 
-async function workbookWriter(): Promise<PageWriter> {
-  // Loaded on demand, because most nodes never need the library.
-  const { WorkbookWriter } = await import("../../../lib/xlsx-writer.js");
+function workbookWriter(): PageWriter {
   const workbook = new WorkbookWriter(COLUMNS);
   return async ({ lines, next }) => {
     for (const [index, line] of lines.entries()) {
@@ -169,7 +168,7 @@ export function exportRoutes(app: RestApp, backend: Backend, logger: Logger): vo
                 await resolvePeriod(backend, prefix, documentPeriod, { field: "document_period" }),
                 reading,
               );
-        const write = await exportWriter(format);
+        const write = exportWriter(format);
         const pages = exports.pages({ prefix, ...filter, ...selected }, reading, ({ lines, next }) =>
           write({ lines: lines.filter(isIncluded), next }),
         );

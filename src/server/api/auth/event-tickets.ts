@@ -1,4 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
+import { EncryptJWT, errors, jwtDecrypt } from "jose";
 
 /** The values of the X-API-Key and Authorization headers. */
 export interface Credentials {
@@ -27,8 +28,6 @@ export class EventTickets {
   }
 
   async issue(credentials: Credentials): Promise<string> {
-    // Loaded on demand: tickets are rare, and the library slows every start.
-    const { EncryptJWT } = await import("jose");
     return new EncryptJWT({ ...credentials })
       .setProtectedHeader({ alg: "dir", enc: "A256GCM" })
       .setExpirationTime(Math.floor(this.#now() / 1000) + TICKET_SECONDS)
@@ -37,7 +36,6 @@ export class EventTickets {
 
   /** @returns undefined if the ticket has expired or is invalid */
   async open(ticket: string): Promise<Credentials | undefined> {
-    const { errors, jwtDecrypt } = await import("jose");
     try {
       const rules = { requiredClaims: ["exp"], currentDate: new Date(this.#now()) };
       const { payload } = await jwtDecrypt<Credentials>(ticket, this.#key, rules);

@@ -1,11 +1,12 @@
 import { existsSync, renameSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { makeUnsyncedDirectory } from "../../../lib/atomic-file.js";
 import { fileStamp } from "../../../lib/time.js";
 import { majority } from "../../../raft/host.js";
 import { secretsOf } from "../../../server/public/basics.js";
-import { ownProcessors, readKeyList, workerCountFor } from "../../../server/public/settings.js";
+import { readKeyList, workerCountFor } from "../../../server/public/settings.js";
 import { initialMemberIds, type Members } from "./control.js";
 import { LaunchError, NoSuchNode } from "./errors.js";
 import {
@@ -490,7 +491,7 @@ function nodeEnvironment(
     PEER_PORT: String(peer),
     ...discovery,
     // The nodes share this machine's processors, unless the user sets a count for all of them.
-    FRONT_PROCESSES: process.env["FRONT_PROCESSES"] ?? String(workerCountFor(ownProcessors() / nodes)),
+    FRONT_PROCESSES: process.env["FRONT_PROCESSES"] ?? String(workerCountFor(availableParallelism() / nodes)),
     DATA_DIR: resolve(findDataDir(dataDir, id)),
     ...(typeof env === "function" ? env(id) : env),
   };

@@ -63,16 +63,14 @@ const UNHANDLED_SIGNALS: closeWithGrace.Signals[] = [
 
 /**
  * Runs a command line that starts with `node`.
- * @param saveCode caches V8's compiled code for the next start. It is called once the node listens, because by then all
- * the startup code has been compiled.
  * @returns the exit code
  */
-export function runFolio(version: string, args: readonly string[], saveCode: () => void): Promise<number> {
-  return runProgram(buildProgram(version, [nodeCommand(version, saveCode)]), args);
+export function runFolio(version: string, args: readonly string[]): Promise<number> {
+  return runProgram(buildProgram(version, [nodeCommand(version)]), args);
 }
 
 /** `folio node`: one node, configured by environment only, until SIGTERM or SIGINT. */
-export function nodeCommand(version: string, saveCode?: () => void) {
+export function nodeCommand(version: string) {
   return (
     defineCommand("node", {
       effect: LOCAL_WRITE,
@@ -91,7 +89,7 @@ export function nodeCommand(version: string, saveCode?: () => void) {
         const hasFile = env !== undefined && process.env[WORKER_MARKER] === undefined;
         const hasOwnDataDir = process.env["DATA_DIR"] !== undefined;
         if (hasFile) readVariables(env, command);
-        return runNode(version, { isDataDirFromFile: hasFile && !hasOwnDataDir }, saveCode);
+        return runNode(version, { isDataDirFromFile: hasFile && !hasOwnDataDir });
       })
   );
 }
@@ -159,11 +157,7 @@ function endBySignal(code: number): void {
   process.kill(process.pid, code === exitCode.ok ? "SIGTERM" : "SIGKILL");
 }
 
-async function runNode(
-  version: string,
-  { isDataDirFromFile }: { readonly isDataDirFromFile: boolean },
-  saveCode?: () => void,
-): Promise<void> {
+async function runNode(version: string, { isDataDirFromFile }: { readonly isDataDirFromFile: boolean }): Promise<void> {
   keepTicksFast();
   silenceGrpc();
   const env = orExit(() => withSecretFiles(nodeEnvironment(process.env)));
@@ -230,9 +224,6 @@ async function runNode(
   try {
     const node = await started;
     if (node === undefined) return;
-    // Save the code before `collectLessOften` changes V8's garbage collection flags, because the next start would
-    // reject code that was cached with other flags.
-    saveCode?.();
     collectLessOften();
     systemd.watchStart(() => node.backend.cluster());
   } catch (error) {
