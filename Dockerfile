@@ -20,7 +20,7 @@ RUN node scripts/prepare.mjs --folio && node scripts/sbom.mjs --manifests > sbom
 # A node can't write its code cache in the final image, so it is filled here. It only serves the same user and flags.
 RUN install -d -o 1000 dist/bin/folio/code-cache \
   && setpriv --reuid=1000 node --no-memory-reducer dist/bin/folio/main.js node --help > /dev/null \
-  && chmod -R a+rX dist/bin/folio/code-cache
+  && chown -R 0 dist/bin/folio/code-cache && chmod -R a+rX dist/bin/folio/code-cache
 
 # Node and what runs: no npm, no compiler.
 FROM debian:bookworm-slim

@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { appendFileSync, readdirSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
@@ -294,6 +295,13 @@ t.test("the image replays old levels", { skip }, async (t) => {
   const run = ["run", "--rm", "--interactive", "--network=none", "--workdir=/folio/dist/bin/folio"];
   // The test above has built this image.
   replaysRecordedLogs(t, { program: "docker", parameters: [...run, "--entrypoint=node", "folio:local"] });
+});
+
+t.test("the image's node starts from cached code, which its user can't change", { skip }, async (t) => {
+  const docker = (...parameters: string[]) =>
+    spawnSync("docker", ["run", "--rm", "--network=none", ...parameters], { encoding: "utf8" });
+  t.match(docker("--env=NODE_DEBUG_NATIVE=COMPILE_CACHE", "folio:local", "node", "--help").stderr, "was accepted");
+  t.has(docker("--entrypoint=find", "folio:local", "/folio/dist", "-writable"), { status: 0, stdout: "" });
 });
 
 if (runsFurtherCases) {
