@@ -93,17 +93,23 @@ export const NODE_ID_MAX = 2 ** 31 - 1;
 
 const STORE_ID_KEY = "folio-store-id";
 
-/** The gRPC metadata with which a node tells the other end its id and store. */
-export function identify(nodeId: NodeId, storeId?: string): Metadata {
+/** The gRPC metadata with which a node tells the other end its id. */
+export function identify(nodeId: NodeId): Metadata {
   const metadata = new Metadata();
   metadata.set(NODE_ID_KEY, String(nodeId));
-  if (storeId !== undefined) metadata.set(STORE_ID_KEY, storeId);
   return metadata;
 }
 
-/** The caller's store id; undefined from earlier versions, which don't send it. */
-export function readStoreId(metadata: Metadata): string | undefined {
-  return metadata.get(STORE_ID_KEY)[0]?.toString();
+/** A node that opens a stream also names its store, which tells it from another process with its id. */
+export function identifyWithStore(nodeId: NodeId, storeId: string): Metadata {
+  const metadata = identify(nodeId);
+  metadata.set(STORE_ID_KEY, storeId);
+  return metadata;
+}
+
+/** The caller's store id. It is "" if the caller names none, which is no member's store. */
+export function readStoreId(metadata: Metadata): string {
+  return metadata.get(STORE_ID_KEY).join();
 }
 
 /** The other end's node id; undefined if it is missing or invalid. */

@@ -160,6 +160,19 @@ t.test("a new stream from a peer replaces that peer's older stream", async (t) =
   t.equal(one.transport.stats.peersConnected, 1);
 });
 
+t.test("a caller that names no store can't replace a member's stream", async (t) => {
+  const isDuplicate = (_peer: number, storeId: string) => storeId !== "store 2";
+  const world = worldOf(t);
+  const one = await world.start(1, Object.assign(new Witness(), { isDuplicate }));
+  const member = await world.start(2, new Witness());
+  member.transport.setPeers([{ id: 1, address: one.address }]);
+  await one.witness.untilSaw("connected 2");
+  const caller = callRaw(one.address, identify(2));
+  t.teardown(caller.hangUp);
+  t.equal((await caller.ended).code, status.FAILED_PRECONDITION);
+  t.strictSame(one.witness.log, ["connected 2"]);
+});
+
 t.test("a peer with an unexpected identity is rejected, and the operator is told why", async (t) => {
   const world = worldOf(t);
   const [one, three] = [await world.start(1, new Witness()), await world.start(3, new Witness())];

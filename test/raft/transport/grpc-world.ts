@@ -26,6 +26,7 @@ export class GrpcWorld implements TestNetwork {
     const notices: string[] = [];
     const transport = new GrpcTransport({
       nodeId: id,
+      storeId: `store ${id}`,
       host: "127.0.0.1",
       port: this.#ports.get(id) ?? 0,
       wall: () => Date.now(),

@@ -41,6 +41,7 @@ t.test("a node with a lower id dials on its first tick after startup, but waits 
   const witness = new Witness();
   const link = new PeerLink({
     self: 1,
+    storeId: "one",
     peer: 2,
     wall: () => 0,
     security: PLAIN_PEERS,
@@ -84,6 +85,7 @@ for (const { code, times, notices } of [
       const told: string[] = [];
       const link = new PeerLink({
         self: 1,
+        storeId: "one",
         peer: 2,
         wall: () => 0,
         security: PLAIN_PEERS,

@@ -1,6 +1,6 @@
 import { type ClientDuplexStream, type Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import type { NodeId } from "../../core/types.js";
-import { DIALLER_OPTIONS, identify, identityOf, PEER_SERVICE } from "../protocol.js";
+import { DIALLER_OPTIONS, identifyWithStore, identityOf, PEER_SERVICE } from "../protocol.js";
 import type { PeerSecurity } from "./tls.js";
 
 /** An attempt is abandoned after this long, because a new one gets through sooner than TCP's retries. */
@@ -20,7 +20,7 @@ export interface OutboundCall {
 
 export interface PeerDiallerOptions {
   readonly self: NodeId;
-  readonly storeId: string | undefined;
+  readonly storeId: string;
   readonly peer: NodeId;
   /** host:port; a name may begin to resolve later. */
   readonly address: string;
@@ -79,7 +79,8 @@ export class PeerDialler {
     const { self, storeId, peer, address, security } = this.#options;
     const client = security.open(address, DIALLER_OPTIONS, peer);
     const { path, requestSerialize, responseDeserialize } = PEER_SERVICE.exchange;
-    const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, identify(self, storeId));
+    const metadata = identifyWithStore(self, storeId);
+    const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata);
     const hangUp = (): void => {
       call.cancel();
       client.close();

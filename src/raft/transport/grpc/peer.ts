@@ -34,7 +34,7 @@ export type Notice = (level: "info" | "warn", message: string, details: Readonly
 
 export interface PeerLinkOptions {
   readonly self: NodeId;
-  readonly storeId?: string | undefined;
+  readonly storeId: string;
   readonly peer: NodeId;
   readonly security: PeerSecurity;
   readonly wall: () => number;

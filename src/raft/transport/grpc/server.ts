@@ -17,7 +17,7 @@ export type SnapshotCall = ServerWritableStream<Buffer, Buffer>;
 
 export interface PeerListenerEvents {
   /** Checks an identified node's request for a stream. @returns the status to reject it with, if any */
-  readonly checkCaller: (from: NodeId, storeId: string | undefined) => StreamEnd | undefined;
+  readonly checkCaller: (from: NodeId, storeId: string) => StreamEnd | undefined;
   readonly accepted: (from: NodeId, call: InboundCall) => void;
   /** An identified node requests a snapshot that includes the entry at `least`. */
   readonly snapshotWanted: (from: NodeId, least: LogIndex, call: SnapshotCall) => void;

@@ -31,7 +31,7 @@ const IDLE_CONNECTIONS_MAX = 64;
 export interface GrpcTransportOptions {
   readonly nodeId: NodeId;
   /** Sent with each new stream, so that peers can tell this node from another process with its id. */
-  readonly storeId?: string;
+  readonly storeId: string;
   /** What to bind to; an IPv6 address without brackets. */
   readonly host: string;
   /** 0: any free port; undefined: none, since the node is alone. */
@@ -73,7 +73,7 @@ export class GrpcTransport implements Transport {
     this.#port = options.port ?? 0;
     this.#served = new ServedSnapshots(options.snapshotStallMs ?? SNAPSHOT_STALL_MS);
     const events = {
-      checkCaller: (from: NodeId, storeId: string | undefined) => this.#checkCaller(from, storeId),
+      checkCaller: (from: NodeId, storeId: string) => this.#checkCaller(from, storeId),
       accepted: (from: NodeId, call: InboundCall) => this.#link(from).accept(call, (end) => endInbound(call, end)),
       snapshotWanted: (from: NodeId, least: LogIndex, call: SnapshotCall) => this.#serve(from, least, call),
     };
@@ -217,10 +217,10 @@ export class GrpcTransport implements Transport {
     return link;
   }
 
-  #checkCaller(from: NodeId, storeId: string | undefined): StreamEnd | undefined {
+  #checkCaller(from: NodeId, storeId: string): StreamEnd | undefined {
     if (this.#state === "stopped") return { code: status.UNAVAILABLE, details: "this node is stopping" };
     const link = this.#links.get(from);
-    if (storeId !== undefined && link?.isHealthy === true && this.#events?.isDuplicate?.(from, storeId) === true) {
+    if (link?.isHealthy === true && this.#events?.isDuplicate?.(from, storeId) === true) {
       const details = explain("duplicateOfMember", { nodeId: from });
       return { code: status.FAILED_PRECONDITION, details };
     }
