@@ -1,6 +1,5 @@
 import { type Static, type TProperties, type TSchema, Type } from "typebox";
 import { SITES_SEQUENCE } from "../../sequence/public/definitions.js";
-import { OLDER_ERRORS } from "../api/openapi/older-errors.js";
 import { FULL_NUMBERS_MAX, nameField, pageLimitField, prefixField, reasonField } from "../api/schema/fields.js";
 import { optional, withPurpose } from "../api/schema/purpose.js";
 import { problemResponses } from "../api/schema/responses.js";
@@ -115,16 +114,30 @@ export const numberAuditFields = { ...seriesSelectorFields, limit: optional(page
 
 export type DrawFields = Static<ReturnType<typeof open<typeof postFields>>>;
 
+const failure = {
+  description: "An error in the older service's format, or a problem document, as for a body that isn't JSON.",
+  content: {
+    "application/json": {
+      schema: Type.Object(
+        { error: Type.String(), message: Type.String(), timestamp: Type.String() },
+        { additionalProperties: true },
+      ),
+    },
+    ...problemResponses["4xx"].content,
+  },
+};
+
 export function described(url: string, method: string, summary: string, details = "") {
   const name = url.slice(1).replace("/", "-");
   return {
     tags: ["numbers"],
     operationId: `${method}-sites-${name}`.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()),
     summary,
-    ...OLDER_ERRORS,
-    description: `${details} ${OLDER_ERRORS.description}`.trim(),
+    description: `${details} After a 500, the request may have been executed.`.trim(),
     response: {
       200: Type.Unsafe<string>({ examples: [RESPONSE_EXAMPLES[url]] }),
+      400: failure,
+      500: failure,
       ...problemResponses,
     },
   };

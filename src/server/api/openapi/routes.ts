@@ -10,7 +10,6 @@ import type { RestApp, RestOptions } from "../rest/types.js";
 import { invalidField, keyLimitProblem, noSequence, Problem, toProblem } from "../schema/problem.js";
 import { problemResponses } from "../schema/responses.js";
 import { withFieldPurposes } from "./describe.js";
-import { withOlderErrors } from "./older-errors.js";
 import { pageOptions, pathPrefix } from "./page.js";
 import { forNswag, withNamedSchemas, withPlainType } from "./typed-clients.js";
 
@@ -78,16 +77,12 @@ export async function collectSchemas(app: RestApp, { version, access, plugins = 
 /** Serves /openapi.json and /swagger. Only these pages are for browsers, so only they get helmet's headers. */
 export const documentation: FastifyPluginAsyncTypebox<{ olderPaths?: RegExp }> = async (app, { olderPaths }) => {
   await app.register(helmet, { contentSecurityPolicy: false, strictTransportSecurity: false });
-  const variants = new Map<string, object>();
+  let nswagDocument: object | undefined;
   app.get("/openapi.json", { schema: { hide: true } }, async (request) => {
-    const { generator, errors } = propertiesOf(request.query);
-    const [isForNswag, hasAllErrors] = [generator === "nswag", errors === "all"];
-    const key = `${isForNswag} ${hasAllErrors}`;
-    if (!variants.has(key)) {
-      const document = hasAllErrors ? withOlderErrors(app.swagger()) : app.swagger();
-      variants.set(key, isForNswag ? forNswag(document) : document);
-    }
-    return { ...variants.get(key), servers: serversOf(request) };
+    const servers = serversOf(request);
+    if (propertiesOf(request.query)["generator"] !== "nswag") return { ...app.swagger(), servers };
+    nswagDocument ??= forNswag(app.swagger());
+    return { ...nswagDocument, servers };
   });
   await app.register(swaggerUi, pageOptions(olderPaths));
 };
@@ -177,6 +172,7 @@ function portable<Document extends { readonly components?: object }>(document: D
   };
   const rewritten: Document = JSON.parse(JSON.stringify({ ...document, components }), (name, value) => {
     if (name === "pattern" && typeof value === "string" && JAVASCRIPT_ONLY.test(value)) return undefined;
+    if (name === PROBLEM_TYPE) return { ...value, schema };
     if (typeof value !== "object" || value === null) return value;
     const isOperation = value.responses?.["4XX"] !== undefined;
     return isOperation ? { ...value, responses: withExplicitStatuses(name, value.responses) } : withPlainType(value);

@@ -1,7 +1,6 @@
 import { deepEqual } from "node:assert/strict";
 import { Compile } from "typebox/schema";
 import { propertiesOf } from "../../../../src/lib/properties.js";
-import { withOlderErrors } from "../../../../src/server/api/openapi/older-errors.js";
 import type { RestApp } from "../../../../src/server/api/rest/types.js";
 
 // Holds the responses of a test's server against that server's OpenAPI document.
@@ -67,7 +66,7 @@ function documentFor(app: RestApp, port: string, sent: Sent): object {
   const known = documents.get(port) ?? [];
   const shared = known.find((document) => responsesOf(document, sent) !== undefined);
   if (shared !== undefined) return shared;
-  const own = withOlderErrors(app.swagger());
+  const own = app.swagger();
   documents.set(port, [...known, own]);
   return own;
 }

@@ -228,10 +228,11 @@ t.test("each error's example has the status of its response", async (t) => {
   }
 });
 
-t.test("the older error format under /sequence is only listed on request, so generated types stay", async (t) => {
+t.test("the routes under /sequence list both of their error formats", async (t) => {
   const { app } = await startTestServer(t);
-  const badRequestIn = async (url: string) =>
-    (await app.inject({ url })).json().paths["/api/v1/sequence/next"].post.responses[400];
-  t.hasProps((await badRequestIn("/openapi.json?errors=all")).content, ["application/json"]);
-  t.same(await badRequestIn("/openapi.json"), { $ref: "#/components/responses/BadRequest" });
+  const { responses } = (await app.inject({ url: "/openapi.json" })).json().paths["/api/v1/sequence/next"].post;
+  for (const status of [400, 500]) {
+    t.hasProp(responses[status].content, "application/json");
+    t.same(responses[status].content["application/problem+json"], { schema: { $ref: "#/components/schemas/Problem" } });
+  }
 });
