@@ -2,7 +2,6 @@ import { systemPause } from "../../../lib/system-clock.js";
 import { initialPortalWarnings, typoWarning } from "../../../sequence/public/advice.js";
 import { type Definition, NumbersInUse } from "../../../sequence/public/definitions.js";
 import { dryRun, NO_ROWS } from "../../../sequence/public/host.js";
-import { localName } from "../../../sequence/public/names.js";
 import { type Configure, NEWEST_RULES } from "../../../sequence/public/requests.js";
 import { provenance } from "../../api/schema/caller.js";
 import { Problem, refusalProblem } from "../../api/schema/problem.js";
@@ -44,7 +43,7 @@ export async function readInitialSequences(
     const { readSequencesFile } = await import("./sequences-file.js");
     const { sequences, hash } = await readSequencesFile(path);
     const definitions = toCommands(sequences, timeZone);
-    const warnings = [...sequences.flatMap((sequence) => sequence.warnings), ...orderWarnings(sequences)];
+    const warnings = sequences.flatMap((sequence) => sequence.warnings);
     // Collects the definitions so far, to detect two sequences that could issue the same full number.
     const numbers = new NumbersInUse();
     const defined: Definition[] = [];
@@ -69,19 +68,6 @@ export async function readInitialSequences(
     if (!(error instanceof SequencesFileError)) throw error;
     throw new ConfigError("SEQUENCES_FILE", `SEQUENCES_FILE is ${path}: ${error.message}.`);
   }
-}
-
-/**
- * Warns about each tenant's sequence that is listed above its shared definition. The order can't be corrected here,
- * because nodes of an earlier version may seed the same cluster, and all must propose the same commands.
- */
-function orderWarnings(sequences: readonly FileSequence[]): readonly string[] {
-  const shared = new Map(sequences.flatMap(({ prefix, change }, place) => (change.perTenant ? [[prefix, place]] : [])));
-  return sequences.flatMap(({ prefix, line }, place) => {
-    const name = localName(prefix);
-    if ((shared.get(name) ?? place) <= place) return [];
-    return `line ${line}: ${prefix} doesn't get the settings of ${name}, which is listed after it: move it below ${name}, and correct a running cluster with folio config set`;
-  });
 }
 
 /**

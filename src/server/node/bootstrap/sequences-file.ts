@@ -16,7 +16,7 @@ import {
   mapCounters,
   readCounterSettings,
 } from "../../../sequence/public/formats.js";
-import { localName } from "../../../sequence/public/names.js";
+import { localName, tenantOf } from "../../../sequence/public/names.js";
 import { prefixRefusal } from "../../../sequence/public/requests.js";
 import { flagField } from "../../api/schema/fields.js";
 import { PUBLIC_NAMES, toSettingChange } from "../../api/schema/setting-names.js";
@@ -128,7 +128,7 @@ export interface FileSequence extends FileEntry {
 }
 
 export interface SequencesFile {
-  /** In the order of the file. */
+  /** In the order of the file, but with tenants' sequences last, because they start from their shared definitions. */
   readonly sequences: readonly FileSequence[];
   /** The same for files with the same content, however they are formatted. */
   readonly hash: string;
@@ -166,7 +166,9 @@ export async function readSequencesFile(path: string): Promise<SequencesFile> {
  * @throws SequencesFileError for the first error; it names the line, sequence and field, and what was expected
  */
 export function parseSequences(text: string): SequencesFile {
-  const sequences = resolveEntries(parseEntries(text), []);
+  const rank = ({ prefix }: FileEntry) => (tenantOf(prefix) === "" ? 0 : 1);
+  const entries = [...parseEntries(text)].sort((a, b) => rank(a) - rank(b));
+  const sequences = resolveEntries(entries, []);
   for (const { prefix, leftOut, lineOf } of sequences) {
     if (leftOut !== undefined)
       throw new SequencesFileError(`${prefix}: ${leftOutProblem(leftOut)}`, lineOf("left_out"));

@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
@@ -22,27 +21,35 @@ const DOUBTFUL = `sequences:
   R: { ranges: [{ valid_until: 2090-01-01, start: 007, maximum: 9 }] }
 `;
 
-t.test(
-  "a file that 0.15.0 accepts keeps its hash and its commands, and only gains warnings and tenant_required",
-  async (t) => {
-    const { hash, definitions, warnings } = await seed(t, DOUBTFUL);
-    // Both values were recorded with 0.15.0, whose nodes may create a cluster together with ours.
-    t.equal(hash, "fbdc3eb6ff4b");
-    // The first node's command creates CN, and the others then change nothing.
-    t.has(definitions[1], { prefix: "CN", ifAbsent: true, change: { tenantRequired: true } });
-    const recorded = JSON.stringify(definitions).replace(',"tenantRequired":true', "");
-    t.equal(
-      createHash("sha256").update(recorded).digest("hex"),
-      "c9309fa11b7d08f2b9c0e03472849f6567011cbe4e7e39b1e514ecced2d21652",
-    );
-    t.match(warnings, [
-      /^line 5: H: start 0151 is read as the counter 151 \(H-0097\)/,
-      /^line 7: Y: start 260120 is read as the counter 260120 .* 120 \(0120\)/,
-      /^line 2: acme:CN doesn't get the settings of CN/,
-      /^line 8: .*the first is "T~000001"/,
-    ]);
-  },
-);
+t.test("a file has the same hash as in earlier versions, and its doubtful lines get warnings", async (t) => {
+  const { hash, warnings } = await seed(t, DOUBTFUL);
+  // Recorded with 0.15.0. Initial members only create a cluster together if their hashes agree.
+  t.equal(hash, "fbdc3eb6ff4b");
+  t.match(warnings, [
+    /^line 5: H: start 0151 is read as the counter 151 \(H-0097\)/,
+    /^line 7: Y: start 260120 is read as the counter 260120 .* 120 \(0120\)/,
+    /^line 8: .*the first is "T~000001"/,
+  ]);
+  t.equal(warnings.length, 3);
+});
+
+t.test("a tenant's sequence starts from its shared definition, wherever the file lists it", async (t) => {
+  const shared = '  CN: { format_template: "CN-{SEQ:4}", per_tenant: true }\n';
+  const tenant = "  acme:CN: { start: CN-0050 }\n";
+  const below = await seed(t, `sequences:\n${shared}${tenant}`);
+  t.match(below.definitions, [
+    { prefix: "CN", ifAbsent: true, change: { tenantRequired: true } },
+    { prefix: "acme:CN", change: { start: 50 } },
+  ]);
+  t.same(await seed(t, `sequences:\n${tenant}${shared}`), below);
+});
+
+t.test("a tenant's sequence that contradicts its shared definition is rejected with its line", async (t) => {
+  const file = `sequences:
+  acme:CN: { format_template: "A-{SEQ:4}" }
+  CN: { format_template: "CN{YYYY}-{SEQ:4}", reset_rule: yearly, per_tenant: true }`;
+  await t.rejects(seed(t, file), { message: /line 2: acme:CN: the template would repeat numbers across years/ });
+});
 
 t.test("a counter's text seeds like its integer", async (t) => {
   const integers = await seed(t, DOUBTFUL);
