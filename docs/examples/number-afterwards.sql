@@ -67,8 +67,3 @@ CREATE TRIGGER zz_folio_guard BEFORE UPDATE OR DELETE ON "invoices"
   EXECUTE FUNCTION folio_guard_v1('final_at', 'number', 'dated', 'voided_at', '{}', '{}');
 DROP TRIGGER IF EXISTS zz_folio_truncate ON "invoices";
 CREATE TRIGGER zz_folio_truncate BEFORE TRUNCATE ON "invoices" EXECUTE FUNCTION folio_guard_v1();
-
--- The guard replaces these triggers of Folio 0.23.0.
-DROP TRIGGER IF EXISTS keep_row ON "invoices";
-DROP TRIGGER IF EXISTS keep_contents ON "invoices";
-DROP TRIGGER IF EXISTS keep_final ON "invoices";

@@ -18,7 +18,7 @@ export async function checkGuard(query: Query, table: Table, layout: Layout): Pr
   if (layout.isUnguarded) return { problem: null, warnings: [] };
   const base = await findBaseTable(query, table);
   if ("obstacle" in base) return { problem: obstacleText(base), warnings: [] };
-  const { guard, isActive, later, old } = await readTriggers(query, base);
+  const { guard, isActive, later } = await readTriggers(query, base);
   const cure = `Run the SQL that this prints, as the table's owner: ${guardCommand(layout)}`;
   if (guard === undefined) {
     const advice = "It freezes every column that you don't name in --free, such as a status";
@@ -26,7 +26,7 @@ export async function checkGuard(query: Query, table: Table, layout: Layout): Pr
   }
   const fault = isActive ? faultOf(guard, base) : "is disabled or incomplete";
   const problem = fault === undefined ? laterTriggersText(later) : `the guard of ${base.label} ${fault}. ${cure}`;
-  return { problem, warnings: warningsOf(guard, old, base) };
+  return { problem, warnings: warningsOf(guard, base) };
 }
 
 export function obstacleText({ obstacle }: Obstacle): string {
@@ -57,13 +57,10 @@ function faultOf(guard: InstalledGuard, { names, fixed, columns }: BaseTable): s
   return touch === "" || guard.free.includes(touch) ? undefined : `freezes ${touch}, which --touch must set`;
 }
 
-function warningsOf(guard: InstalledGuard, old: Triggers["old"], { label, columns }: BaseTable): string[] {
+function warningsOf(guard: InstalledGuard, { label, columns }: BaseTable): string[] {
   const named = [guard.voidedAt, ...guard.fillOnce, ...guard.free].filter((name) => name !== "");
   const gone = named.filter((name) => !columns.some((column) => column.name === name));
-  return [
-    ...gone.map((name) => `the guard names ${name}, which ${label} lacks. If it was renamed, print the guard again`),
-    ...old.map((name) => `${label} still has the trigger ${name}, which ignores folio.allow. Drop it`),
-  ];
+  return gone.map((name) => `the guard names ${name}, which ${label} lacks. If it was renamed, print the guard again`);
 }
 
 function guardCommand({ name, columns = {}, prefix, touch }: Layout): string {

@@ -7,8 +7,6 @@ export const GUARD_FUNCTION = "folio_guard_v1";
 /** Triggers run in alphabetical order, and this one must see what the user's own have done. */
 export const ROW_TRIGGER = "zz_folio_guard";
 export const TRUNCATE_TRIGGER = "zz_folio_truncate";
-/** The triggers that users copied from the manual of 0.23.0 and earlier. */
-export const OLD_TRIGGERS = ["keep_row", "keep_contents", "keep_final"];
 
 /** The arguments of the row trigger, which are all names of columns. */
 export interface Guard {
@@ -87,9 +85,6 @@ CREATE TRIGGER ${ROW_TRIGGER} BEFORE UPDATE OR DELETE ON ${table}
   EXECUTE FUNCTION ${guardFunction}(${values.map(pg.escapeLiteral).join(", ")});
 ${drop(TRUNCATE_TRIGGER)}
 CREATE TRIGGER ${TRUNCATE_TRIGGER} BEFORE TRUNCATE ON ${table} EXECUTE FUNCTION ${guardFunction}();
-
--- The guard replaces these triggers of Folio 0.23.0.
-${OLD_TRIGGERS.map(drop).join("\n")}
 `;
 }
 

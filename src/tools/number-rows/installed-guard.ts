@@ -2,7 +2,7 @@
 
 import type { BaseTable } from "./base-table.js";
 import type { Query } from "./database.js";
-import { GUARD_FUNCTION, type Guard, OLD_TRIGGERS, ROW_TRIGGER, TRUNCATE_TRIGGER } from "./guard-sql.js";
+import { GUARD_FUNCTION, type Guard, ROW_TRIGGER, TRUNCATE_TRIGGER } from "./guard-sql.js";
 
 /** The bits of pg_trigger.tgtype. */
 const [ROW, BEFORE, DELETE, UPDATE, TRUNCATE] = [1, 2, 8, 16, 32];
@@ -25,7 +25,6 @@ export interface Triggers {
   readonly isActive: boolean;
   /** The triggers that run after the guard, and so can change any column. Each is written as `name ON table`. */
   readonly later: readonly string[];
-  readonly old: readonly string[];
 }
 
 interface Trigger {
@@ -64,7 +63,6 @@ export async function readTriggers(query: Query, { oid }: BaseTable): Promise<Tr
     guard,
     isActive,
     later: all.filter((one) => one.isLater && changesRows(one)).map(({ label }) => label),
-    old: all.filter(({ name, isOnRoot }) => isOnRoot && OLD_TRIGGERS.includes(name)).map(({ name }) => name),
   };
 }
 

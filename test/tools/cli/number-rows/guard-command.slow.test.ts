@@ -147,15 +147,19 @@ test("--unguarded numbers a table without a guard, and a dry run's text has the 
   t.match(await run("--once", "--unguarded"), { code: 0, stdout: '"numbered": 1' });
 });
 
-test("a trigger that runs after the guard is rejected, and one of 0.23.0 gets a warning", async (t, books) => {
+test("a trigger that runs after the guard is rejected, and the guard's SQL leaves the others alone", async (t, books) => {
   const trigger = (name: string, time: string) =>
     `CREATE TRIGGER ${name} ${time} UPDATE ON invoices FOR EACH ROW EXECUTE FUNCTION pass();`;
   await books.db.query(`CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$;
     ${trigger("zzz_total", "BEFORE")} ${trigger("zzz_audit", "AFTER")}`);
   const refusal = { code: 2, stderr: "ALTER TRIGGER zzz_total ON invoices RENAME TO" };
   t.match([await books.numberOnce(), await print(books)], [refusal, refusal]);
-  await books.db.query("ALTER TRIGGER zzz_total ON invoices RENAME TO keep_final");
-  t.match(await books.numberOnce(), { code: 0, stderr: "warning: invoices still has the trigger keep_final" });
+  await books.db.query("ALTER TRIGGER zzz_total ON invoices RENAME TO keep_row");
+  await books.guard("invoices");
+  t.equal((await books.db.query("SELECT FROM pg_trigger WHERE tgname = 'keep_row'")).rowCount, 1);
+  const { code, stderr } = await books.numberOnce();
+  t.equal(code, 0);
+  t.notMatch(stderr, "keep_row");
 });
 
 test("every partition needs the guard, and a table with children can't have one", async (t, books) => {

@@ -39,8 +39,6 @@ t.test("the tables of earlier manuals take the guard", { skip }, async (t) => {
     ]) {
       await t.rejects(db.query(`${change} WHERE final_at IS NOT NULL`), /is final|DELETE is rejected/, change);
     }
-    const old = "SELECT tgname FROM pg_trigger WHERE tgname IN ('keep_row', 'keep_contents', 'keep_final')";
-    t.same((await db.query(old)).rows, [], "the old triggers are gone");
   };
   const salesNumbers = async () =>
     (await db.query("SELECT invoice_no FROM sales ORDER BY id")).rows.map((row) => row.invoice_no);
@@ -55,6 +53,10 @@ t.test("the tables of earlier manuals take the guard", { skip }, async (t) => {
       t.match(await books.numberOnce(), { code: 2, stderr: "has no guard" });
       await db.query("ALTER TABLE invoices ADD total numeric DEFAULT 100");
       await books.guard("invoices", "--free", "");
+      // The changelog says to drop the earlier manuals' triggers, which would reject the repair below.
+      for (const name of ["keep_row", "keep_contents", "keep_final"]) {
+        await db.query(`DROP TRIGGER IF EXISTS ${name} ON invoices`);
+      }
       await protects(t, "invoices");
       const [repair = ""] = blocksOf("docs/reference/documents.md", "sql");
       await db.query(repair.replace(/(?<=id = ')[^']+/, await books.commit("IVN")));
