@@ -1,6 +1,9 @@
 import { createReadStream, existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { pipeline } from "node:stream";
+import type { Token } from "stream-json/core/parser.js";
+import { pick } from "stream-json/filters/pick.js";
 import { isPattern } from "../../../sequence/public/names.js";
 import { LISTED_MAX } from "../../../sequence/public/reports.js";
 import { orShared } from "../../api-calls/audit-reader.js";
@@ -178,13 +181,11 @@ async function hasSavedReport(wanted: string, mode: string): Promise<boolean> {
   // The last path is the first unused one, so the newest report is the one before it.
   const newest = listReportPaths(wanted).at(-2);
   if (newest === undefined || !existsSync(`${newest}.txt`) || !existsSync(`${newest}.json`)) return false;
-  const input = createReadStream(`${newest}.json`);
-  try {
-    for await (const line of splitLines(input)) if (line.startsWith('  "mode": ')) return line.includes(`"${mode}"`);
-    return false;
-  } finally {
-    input.destroy();
-  }
+  // The mode precedes the records, so only the start of the file is read.
+  const tokens = pipeline(createReadStream(`${newest}.json`), pick.withParserAsStream({ filter: "mode" }), () => {});
+  // A report that can't be read is saved again, under a new name.
+  const saved = await tokens.find(({ name }: Token) => name === "stringValue").catch(() => undefined);
+  return saved?.value === mode;
 }
 
 async function sendClose(prefix: string, period: string, options: CloseOptions): Promise<void> {

@@ -1,4 +1,7 @@
-/** Splits UTF-8 text at its line feeds. Anything after the last one is dropped. */
+/**
+ * Splits UTF-8 text at its line feeds. Anything after the last one is dropped. `node:readline` can't do this, because on
+ * Node 24 it also splits at U+2028, which a JSON string may contain.
+ */
 export async function* splitLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   let rest = "";

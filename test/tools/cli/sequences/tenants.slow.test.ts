@@ -1,4 +1,4 @@
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { draw } from "../../../sequence/world.js";
@@ -56,6 +56,28 @@ t.test("preview, reset and close work before a tenant's first draw, and close cr
   t.same(readdirSync(folder), ["one"]);
   t.match(await script([...all, "--yes"]), { code: 0 });
   t.equal(readdirSync(join(folder, "all")).length, 4);
+});
+
+t.test("closing a pattern again only saves the reports that are missing, damaged or of another mode", async (t) => {
+  const { script } = await nodeWithTenants(t, "a", "b", "c");
+  const folder = t.testdir();
+  const close = async (...options: readonly string[]) => {
+    const before = readdirSync(folder);
+    t.match(await script(["close", "*:INV", "2026-10", "--folder", folder, "--yes", ...options]), { code: 0 });
+    return readdirSync(folder).filter((name) => name.endsWith(".json") && !before.includes(name));
+  };
+  const [, reformatted = "", damaged = ""] = await close();
+  t.same(await close(), []);
+
+  const report: unknown = JSON.parse(readFileSync(join(folder, reformatted), "utf8"));
+  writeFileSync(join(folder, reformatted), JSON.stringify(report));
+  writeFileSync(join(folder, damaged), "no JSON");
+  t.same(await close(), [damaged.replace(".json", "_2.json")]);
+
+  for (const tenant of ["a", "b", "c"]) {
+    await script(["close", `${tenant}:INV`, "2026-10", "--hard", "--yes", "--folder", join(folder, "elsewhere")]);
+  }
+  t.equal((await close("--hard")).length, 3);
 });
 
 t.test("--update-copies changes the copies that have the old values, and the shared definition last", async (t) => {
