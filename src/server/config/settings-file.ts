@@ -51,29 +51,36 @@ function lastLines(lines: readonly string[]): ReadonlyMap<string, number> {
 }
 
 /**
- * @param value as dotenv read it from the whole file
+ * @param value as dotenv read it
  * @param lines the setting's line, and all that follow it
  */
 function findProblem(name: string, value: string | undefined, lines: readonly string[]): string | undefined {
   const [line = "", ...following] = lines;
   const written = writtenValue(line);
   if (written === undefined) return "is invalid; expected NAME=value, or a comment that starts with #";
-  if (value === undefined || value !== parse(lines.join("\n"))[name]) {
-    return "is part of the value before it: close that value's quote, or remove the line that ends with a colon";
+  if (value === undefined || !isAsWritten(value, [written, ...following].join("\n"))) {
+    return (
+      "would not be read as written; expected NAME=value or NAME='value', " +
+      "and no line before it with an unclosed quote or a colon at its end"
+    );
   }
   const next = following.find((text) => text.trim() !== "")?.trim() ?? "#";
   if (written === "" && !next.startsWith("#") && !ASSIGNMENT.test(next)) {
     return "is empty, and the next line is no setting: put the value on the same line, or remove that line";
   }
-  if (QUOTES.some((quote) => written.startsWith(quote) && value.includes(quote))) {
-    return "has an unclosed quote, or text after the closing one";
-  }
-  if (value.includes("\r")) return "has \\r in double quotes, which is a line break: use single quotes";
   if (!value.includes("\ufffd")) return undefined;
   // Once the file is saved again, nothing leads to that folder, and an empty one would start the numbers again.
   const folder =
     name === "DATA_DIR" ? `. An earlier version used the folder ${value}: if it exists, rename it first` : "";
   return `is not valid UTF-8: save the file with UTF-8 encoding${folder}`;
+}
+
+/** Whether the text starts with this value: up to its first closing quote, or without quotes, up to a # or line break. */
+function isAsWritten(value: string, text: string): boolean {
+  const quote = QUOTES.find((mark) => text.startsWith(mark));
+  if (quote === undefined) return value === text.split(/[#\n]/, 1)[0]?.trim();
+  const quoted = text.split(quote, 2)[1];
+  return value === (quote === '"' ? quoted?.replaceAll("\\n", "\n") : quoted);
 }
 
 /** The text after the =; undefined if the line isn't NAME=value. */

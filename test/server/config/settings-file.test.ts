@@ -92,7 +92,7 @@ t.test("whatever surrounds the line with the keys, it takes effect or the file i
       );
     } catch (error) {
       outcomes.add(
-        /^API_KEYS in line \d+ is part of the value before it/.test((error as Error).message) ? "rejected" : "",
+        /^API_KEYS in line \d+ would not be read as written/.test((error as Error).message) ? "rejected" : "",
       );
     }
   });
@@ -144,14 +144,16 @@ t.test("a setting that wouldn't take effect as written is rejected by its line, 
       "\n\u200bAPI_KEYS=hush",
       "API_KEYS=hush\nAPI_KEYS: ",
     ],
-    "is part of the value before it": [
+    "would not be read as written": [
       "environment:\nAPI_KEYS=hush",
       "A='open\nAPI_KEYS=hush\n# for the clerks'",
       "A='C:\\folio\\'\nAPI_KEYS=hush\nB='# none'",
+      '\nAPI_KEYS="hush',
+      '\nAPI_KEYS="a","hush"',
+      "\nAPI_KEYS='hush';",
+      '\nAPI_KEYS="hush\\r"',
     ],
     "is empty, and the next line is no setting": ["\nAPI_KEYS=\nhush", "\nAPI_KEYS= \n\n  erp: hush"],
-    "has an unclosed quote, or text after": ['\nAPI_KEYS="hush', '\nAPI_KEYS="a","hush"', "\nAPI_KEYS='hush';"],
-    "has \\r in double quotes": ['\nAPI_KEYS="hush\\r"'],
   };
   for (const [problem, texts] of Object.entries(slips)) {
     for (const text of texts) {
@@ -160,7 +162,7 @@ t.test("a setting that wouldn't take effect as written is rejected by its line, 
       t.notMatch(message, "hush");
     }
   }
-  t.throws(() => parseSettings('API_KEYS=\nA="open\nAPI_KEYS=hush\nB=x"'), /^API_KEYS in line 3 is part of the value/);
+  t.throws(() => parseSettings('API_KEYS=\nA="open\nAPI_KEYS=hush\nB=x"'), /^API_KEYS in line 3 would not be read/);
   for (const name of ["API_KEYS_FILE", "ADMIN_API_KEYS_FILE", "TOKEN_SECRET_FILE", "JWT_ISSUER", "DATA_DIR", "PEERS"]) {
     t.throws(() => parseSettings(`${name} value`), new RegExp(`^${name} in line 1 is invalid`));
   }
