@@ -327,7 +327,8 @@ async function openChecked(options: LevelDiskOptions): Promise<Database> {
     return level;
   } catch (error) {
     await level.close();
-    // Put the kept log back now. The next open would also do it, but not if it runs an older version of Folio.
+    // The next open would also put the kept log back. But after a failed upgrade, the next one may be by a version
+    // before 0.12.0, which would ignore it and lose those writes.
     await whileLocked(directory, () => restoreOrRemoveKeptLogs(directory)).catch(() => undefined);
     throw error;
   }
