@@ -17,4 +17,18 @@ export const BREAKS: readonly Break[] = [
     ],
     step: "Fix callers whose ids or keys end in `undefined`",
   },
+  {
+    failures: ["folio restore --yes is gone", "folio restore -y is gone"],
+    step: "Remove `--yes` and `-y` from scripts that run `folio restore`",
+  },
+  {
+    failures: ["rest GET:/api/v1/cluster 200:application/json.pause_after_restore is gone"],
+    step: "Don't read `pause_after_restore`",
+  },
+  {
+    failures: ["client_id", "correlation_id", "generated_by"].map(
+      (field) => `rest POST:/api/v1/cluster/backups application/json.${field} is gone`,
+    ),
+    step: "Don't send `client_id`, `generated_by` or `correlation_id`",
+  },
 ];

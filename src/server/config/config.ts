@@ -356,9 +356,6 @@ export function misspeltVariables(env: NodeJS.ProcessEnv): readonly Misspelt[] {
   return findMisspelt(env, [...variableNames, ...secretFileVariables], shopSettings.formerNames);
 }
 
-/** The settings of earlier releases that a node ignores, each with the reason. */
-export const RETIRED_VARIABLES = { PAUSE_AFTER_RESTORE: "draws always pause after a restore" };
-
 /** What a node and `folio cluster` say about variables that they ignore. It has no values, since one may be a key. */
 export function variableNotices(env: NodeJS.ProcessEnv): readonly { variable: string; message: string }[] {
   const { names, why } = shopSettings.obsolete;
@@ -368,9 +365,6 @@ export function variableNotices(env: NodeJS.ProcessEnv): readonly { variable: st
       notice(given, `is not a known setting: did you mean ${meant}?`),
     ),
     ...names.filter((name) => env[name]).map((name) => notice(name, `has no effect: ${why}`)),
-    ...Object.entries(RETIRED_VARIABLES).flatMap(([name, reason]) =>
-      env[name] ? [notice(name, `has no effect: ${reason}`)] : [],
-    ),
   ];
 }
 

@@ -73,5 +73,4 @@ t.test("a legacy inventory variable that has no replacement is reported as havin
     Object.keys(env).map((variable) => ({ variable, message: `${variable} is set, but has no effect` })),
   );
   t.notMatch(JSON.stringify(notices), /did you mean|a-secret/);
-  t.match(variableNotices({ PAUSE_AFTER_RESTORE: "false" }), [{ message: /has no effect: draws always pause/ }]);
 });

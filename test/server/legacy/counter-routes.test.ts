@@ -84,6 +84,6 @@ t.test("the OpenAPI document marks legacy paths and fields as deprecated, but no
   });
   const paths = ["getDefinition", "setDefinition", "drawNumberByGet", "getHealthLive", "getHealthReady"];
   const requests = [...paths, "admin_user", "create_if_not_exists", "set_to"];
-  const responses = ["redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter", "pause_after_restore"];
+  const responses = ["redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"];
   t.same(marked, new Set([...requests, ...responses]));
 });

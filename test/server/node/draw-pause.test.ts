@@ -20,8 +20,7 @@ async function restored(t: Test) {
 }
 
 t.test("a restored node is ready, but draws nothing until the skipping has ended, and logs both", async (t) => {
-  // The setting of 0.23.0 can't turn the pause off.
-  const node = await (await restored(t)).start("new", { PAUSE_AFTER_RESTORE: "false" });
+  const node = await (await restored(t)).start("new");
   await t.rejects(node.run(DRAW), PAUSED);
   await t.rejects(node.run({ ...DRAW, prefix: "NEW" }), PAUSED);
   await node.waitsWith(/^$/);

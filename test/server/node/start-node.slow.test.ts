@@ -244,8 +244,7 @@ t.test("after the documented restore, no number repeats and a new period starts 
   const options = ["--node-id", "1", "--address", "127.0.0.1:7070", "--safety-distance", "1000"];
   await runNode(cliEntry, "restore", backup, "--data-dir", dataDir, ...options);
 
-  // The setting of 0.23.0 is accepted, and changes nothing.
-  const folio = await startNode({ dataDir, settings: { PAUSE_AFTER_RESTORE: false } });
+  const folio = await startNode({ dataDir });
   t.teardown(() => folio.close());
   // A call that waited for its deadline would outlast the test.
   const [patient, paused] = [{ deadlineMs: 3_600_000 }, { code: "NOT_EXECUTED", message: /are paused.*endSkipping/ }];

@@ -5,7 +5,7 @@ import { commandEnvironment, runHere } from "./harness/in-process.js";
 import { backUp, createDataDir } from "./harness/single-node.js";
 import { person } from "./harness/terminal-user.js";
 
-t.test("no answer and no --yes restores a file without a safety distance, except for a drill", async (t) => {
+t.test("no answer restores a file without a safety distance, except for a drill", async (t) => {
   const folder = t.testdir();
   const file = join(folder, "folio.backup");
   await createDataDir(join(folder, "old"), { SG: 3 });
@@ -18,10 +18,7 @@ t.test("no answer and no --yes restores a file without a safety distance, except
     return { ...outcome, isRestored: existsSync(dataDir) };
   };
   const refused = { code: 2, isRestored: false, stderr: /add --safety-distance/ };
-  for (const typed of ["y\n", undefined]) {
-    t.match(await restore(typed), refused);
-    t.match(await restore(typed, "--yes"), refused);
-  }
+  for (const typed of ["y\n", undefined]) t.match(await restore(typed), refused);
   for (const option of ["--drill", "--safety-distance=0"])
     t.has(await restore("", option), { code: 0, isRestored: true }, option);
 });

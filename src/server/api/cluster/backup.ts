@@ -9,7 +9,7 @@ import type { RestApp } from "../rest/types.js";
 import { consistencyField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
 import { optional, withPurpose } from "../schema/purpose.js";
-import { authorProperties, noExtraProperties } from "../schema/requests.js";
+import { noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 
 const MEDIA_TYPE = "application/octet-stream";
@@ -50,7 +50,6 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
   );
 }
 
-const NOT_AUDITED = "Has no effect, because this call writes no audit record";
 const whole = { minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
 
 export const NOTE_BACKUP = defineEndpoint({
@@ -71,9 +70,6 @@ export const NOTE_BACKUP = defineEndpoint({
       Type.Integer({ ...whole, description: "a non-negative integer" }),
       "The size of the backup in bytes",
     ),
-    client_id: withPurpose(authorProperties.client_id, NOT_AUDITED),
-    generated_by: withPurpose(authorProperties.generated_by, NOT_AUDITED),
-    correlation_id: withPurpose(authorProperties.correlation_id, NOT_AUDITED),
   },
   response: Type.Object({ time: Type.String({ description: "When the backup was recorded (RFC 3339, UTC)" }) }),
   example: { request: { index: 1, bytes: 29_350 }, response: { time: "2026-11-20T08:01:30.000Z" } },

@@ -126,9 +126,6 @@ const response = Type.Object({
       },
     ),
   ),
-  pause_after_restore: Type.Optional(
-    Type.Boolean({ deprecated: true, description: "Always true: a cluster that is skipping always pauses" }),
-  ),
   draws_paused: Type.Optional(
     Type.Boolean({
       description:
@@ -270,7 +267,6 @@ export const GET_CLUSTER = defineEndpoint({
       ...(view.skipping && {
         skipping: { restored_at: instantText(view.skipping.time), distance: view.skipping.distance },
       }),
-      pause_after_restore: true,
       draws_paused: view.areDrawsPaused === true,
       ...(isOwner && view.isRestoredFromArchive === true && { restored_from_archive: true }),
       ...(isOwner && ignoredSettings.length > 0 && { ignored_settings: [...ignoredSettings] }),

@@ -3,13 +3,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import { invariant } from "../../../lib/assert.js";
 import { errorText } from "../../../lib/thrown.js";
-import {
-  loadConfig,
-  misspeltVariables,
-  RETIRED_VARIABLES,
-  secretFileVariables,
-  variableNames,
-} from "../../config/config.js";
+import { loadConfig, misspeltVariables, secretFileVariables, variableNames } from "../../config/config.js";
 import { ConfigError } from "../../config/parsers.js";
 import { requirePeerTls } from "../../config/peer-port.js";
 import { LOCAL_ZONE } from "../../config/time-zone.js";
@@ -44,7 +38,7 @@ function end(error: unknown): never {
 
 /** Rejects a setting that Folio doesn't have, and suggests the name that was probably meant. */
 function requireKnown(): void {
-  const known = [...variableNames, ...Object.keys(RETIRED_VARIABLES)];
+  const known: readonly string[] = variableNames;
   const unknown = Object.keys(settings).find((name) => !known.includes(name));
   if (unknown === undefined) return;
   // An embedded node gets its secrets as values, not in files.

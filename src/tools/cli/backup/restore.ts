@@ -81,7 +81,6 @@ function declareRestore() {
     )
     .option("--keep-keys", "keep the backup's API keys; by default they are revoked")
     .option("--no-next-steps", "don't print instructions for starting the node")
-    .option("-y, --yes", "has no effect, because this command never asks")
     .option("--dry-run", "verify and describe the source without restoring it");
   return addOutputOption(command).addHelpText("after", HELP);
 }

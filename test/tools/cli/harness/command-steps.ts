@@ -100,7 +100,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
   // A bundle records what the addresses returned, whatever that is.
   "debug bundle": { given: "bundle.zip", creates: "bundle.zip", behindGateway: 0 },
   backup: { given: "folio.backup", creates: "folio.backup", behindGateway: 1 },
-  restore: { given: `folio.backup ${NEW_NODE} --address PEER --safety-distance 10 --yes`, creates: "restored" },
+  restore: { given: `folio.backup ${NEW_NODE} --address PEER --safety-distance 10`, creates: "restored" },
   recover: { given: `--new-cluster ${NEW_NODE} --safety-distance 10 --yes` },
   repair: { given: `--rejoin ${NEW_NODE} --join PEER` },
   archive: {},
