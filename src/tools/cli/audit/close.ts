@@ -181,10 +181,12 @@ async function hasSavedReport(wanted: string, mode: string): Promise<boolean> {
   // The last path is the first unused one, so the newest report is the one before it.
   const newest = listReportPaths(wanted).at(-2);
   if (newest === undefined || !existsSync(`${newest}.txt`) || !existsSync(`${newest}.json`)) return false;
-  // The mode precedes the records, so only the start of the file is read.
-  const tokens = pipeline(createReadStream(`${newest}.json`), pick.withParserAsStream({ filter: "mode" }), () => {});
-  // A report that can't be read is saved again, under a new name.
+  // The mode is in the first lines, and the records that follow may be gigabytes.
+  const input = createReadStream(`${newest}.json`, { highWaterMark: 512 });
+  const tokens = pipeline(input, pick.withParserAsStream({ filter: "mode" }), () => {});
+  // A report whose mode can't be read is saved again, under a new name.
   const saved = await tokens.find(({ name }: Token) => name === "stringValue").catch(() => undefined);
+  input.destroy();
   return saved?.value === mode;
 }
 

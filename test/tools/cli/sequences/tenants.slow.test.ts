@@ -1,7 +1,10 @@
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { draw } from "../../../sequence/world.js";
+import { withoutUnixProgram } from "../../../support/probes.js";
 import { person } from "../harness/terminal-user.js";
 
 /** INV and CN are shared with tenants, and these tenants have drawn one invoice number each. */
@@ -78,6 +81,22 @@ t.test("closing a pattern again only saves the reports that are missing, damaged
     await script(["close", `${tenant}:INV`, "2026-10", "--hard", "--yes", "--folder", join(folder, "elsewhere")]);
   }
   t.equal((await close("--hard")).length, 3);
+});
+
+const skip = withoutUnixProgram("mkfifo");
+
+t.test("closing a pattern again reads only the start of each saved report", { skip }, async (t) => {
+  const { script } = await nodeWithTenants(t, "a");
+  const folder = t.testdir();
+  const close = () => script(["close", "*:INV", "2026-10", "--folder", folder, "--yes"]);
+  await close();
+  // The writer of a pipe notices when its reader leaves.
+  const report = join(folder, String(readdirSync(folder).find((name) => name.endsWith(".json"))));
+  rmSync(report);
+  execFileSync("mkfifo", [report]);
+  const written = writeFile(report, JSON.stringify({ mode: "soft", records: Array(100_000).fill("a record") }));
+  const [outcome] = await Promise.all([close(), t.rejects(written, { code: "EPIPE" })]);
+  t.match(outcome, { code: 0, stdout: /already closed"/ });
 });
 
 t.test("--update-copies changes the copies that have the old values, and the shared definition last", async (t) => {
