@@ -38,7 +38,8 @@ t.test(
   "a connection with a member's node id but a different storage id is rejected, and the member's stream stays open",
   async (t) => {
     const world = worldOf(t);
-    const isDuplicate = (_peer: number, storeId: string) => storeId !== "member";
+    const named = new Set<string>();
+    const isDuplicate = (_peer: number, storeId: string) => named.add(storeId) && storeId !== "member";
     const one = await world.start(1, Object.assign(new Witness(), { isDuplicate }));
     const member = await world.start(2, new Witness(), { storeId: "member" });
     member.transport.setPeers([{ id: 1, address: one.address }]);
@@ -48,5 +49,6 @@ t.test(
     await until(() => twin.notices.length > 0);
     t.match(twin.notices[0], /the other one is the registered member: stop this one/);
     t.equal(one.transport.stats.streamsOpened, 1);
+    t.ok(named.has("twin"), "the caller names its own store");
   },
 );

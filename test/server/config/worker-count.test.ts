@@ -1,3 +1,5 @@
+import { syncBuiltinESMExports } from "node:module";
+import os from "node:os";
 import t from "tap";
 import { workerCount, workerCountFor } from "../../../src/server/config/worker-count.js";
 
@@ -14,6 +16,17 @@ t.test("by default, the worker count is based on the CPUs that the main process 
   );
   t.equal(workerCountFor(16, GIBIBYTE / 2), 0, "a container with little memory gets no workers");
   t.equal(workerCountFor(16, GIBIBYTE), 3);
+});
+
+t.test("the automatic worker count uses the processors and the memory limit that Node reports", async (t) => {
+  let memory = 0;
+  t.capture(os, "availableParallelism", () => 8);
+  t.capture(process, "constrainedMemory", () => memory);
+  syncBuiltinESMExports();
+  const settings = { frontProcesses: "auto", rateLimitEnabled: false, exportsTelemetry: false } as const;
+  t.equal(workerCount(settings, "linux"), 3);
+  memory = GIBIBYTE / 2;
+  t.equal(workerCount(settings, "linux"), 0);
 });
 
 t.test(

@@ -236,3 +236,11 @@ t.test("the routes under /sequence list both of their error formats", async (t) 
     t.same(responses[status].content["application/problem+json"], { schema: { $ref: "#/components/schemas/Problem" } });
   }
 });
+
+t.test("the document for NSwag names the server that each caller asked", async (t) => {
+  const { app } = await startTestServer(t);
+  for (const host of ["localhost:8080", "127.0.0.1:8081"]) {
+    const response = await app.inject({ url: "/openapi.json?generator=nswag", headers: { host } });
+    t.same(response.json().servers, [{ url: `http://${host}` }]);
+  }
+});

@@ -33,6 +33,14 @@ t.test("a file has the same hash as in earlier versions, and its doubtful lines 
   t.equal(warnings.length, 3);
 });
 
+t.test("sequences are created in the file's order, with those of tenants last", async (t) => {
+  const { definitions } = await seed(t, DOUBTFUL);
+  t.same(
+    definitions.map(({ prefix }) => prefix),
+    ["CN", "H", "TWIN", "Y", "T", "R", "acme:CN", "late:CN"],
+  );
+});
+
 t.test("a tenant's sequence starts from its shared definition, wherever the file lists it", async (t) => {
   const shared = '  CN: { format_template: "CN-{SEQ:4}", per_tenant: true }\n';
   const tenant = "  acme:CN: { start: CN-0050 }\n";
