@@ -60,8 +60,8 @@ function findProblem(name: string, value: string | undefined, lines: readonly st
   if (written === undefined) return "is invalid; expected NAME=value, or a comment that starts with #";
   if (value === undefined || !isAsWritten(value, [written, ...following].join("\n"))) {
     return (
-      "would not be read as written; expected NAME=value or NAME='value', " +
-      "and no line before it with an unclosed quote or a colon at its end"
+      "would not be read as written; expected NAME=value, or NAME='value' if it has a # or a backslash. " +
+      "Also check the lines before it for an unclosed quote, or a colon at the end"
     );
   }
   const next = following.find((text) => text.trim() !== "")?.trim() ?? "#";
