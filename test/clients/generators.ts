@@ -132,11 +132,18 @@ const FITS = `type Fits<From, To> = [From] extends [To] ? true : false;
   type StaysRecord<Before, After> = Fits<Before, Record<string, unknown>> extends true ? Fits<After, Record<string, unknown>> : true;`;
 
 /**
+ * The types that include a 400 or 500 of a route under /sequence. They gained a second format after 0.24.0, with an
+ * upgrade step in the changelog. Delete this once that release is no longer the last.
+ */
+const CHANGED_ERRORS = /^(?:get|post)Sites\w+Response(?:400|500|Error)?$|^(?:Get|Post)Sites\w+Errors?$/;
+
+/**
  * Returns one line of TypeScript for each export of an old client, which only compiles if the new client can replace
  * it: old requests must fit the new types, and new responses the old ones.
  */
 function usesOfExports(source: string): readonly string[] {
-  return [...source.matchAll(/^export (type|interface|const) (\w+)/gm)].map(([, kind, name = ""]) => {
+  return [...source.matchAll(/^export (type|interface|const) (\w+)/gm)].flatMap(([, kind, name = ""]) => {
+    if (CHANGED_ERRORS.test(name)) return [];
     if (kind === "const") return `New.${name};`;
     const types = [`Old.${name}`, `New.${name}`];
     const isResponse = /\d{3}|Response|Error|Problem/.test(name);
