@@ -41,7 +41,7 @@ async function lostShop(t: Test) {
   /** Runs a restore or recovery in a folder. @returns its `shop_warning` */
   const rebuild = async (command: readonly string[], name: string, options: string, env = {}) => {
     const node = ["--data-dir", world.path(name), "--node-id", "1", "--address", `${HOST}:7070`];
-    const { code, stdout, stderr } = await folio([...command, ...node, ...options.split(" "), "--yes"], env);
+    const { code, stdout, stderr } = await folio([...command, ...node, ...options.split(" ")], env);
     equal(code, 0, stderr);
     return JSON.parse(stdout).shop_warning;
   };
@@ -51,7 +51,7 @@ async function lostShop(t: Test) {
 t.test("a restore skips the lost ids, even if the backup has no customer yet", async (t) => {
   const { rebuild, start, fromFile } = await lostShop(t);
   t.equal(await rebuild(fromFile, "new", "--safety-distance 1000000000"), undefined);
-  const recover = ["recover", "--new-cluster"];
+  const recover = ["recover", "--new-cluster", "--yes"];
   t.equal(
     await rebuild(recover, "new", "--safety-distance 0 --id-distance 5"),
     undefined,
@@ -88,7 +88,7 @@ t.test("the distance follows the highest ids of every archived history", async (
   const next = "start at order 25 and user 25";
   t.match(await rebuild(fromFile, "second", "--safety-distance 10", archived), next);
   t.match(await rebuild(["restore", archive], "third", "--safety-distance 10"), next);
-  t.match(await rebuild(["recover", "--new-cluster"], "behind", "--safety-distance 10", archived), next);
+  t.match(await rebuild(["recover", "--new-cluster", "--yes"], "behind", "--safety-distance 10", archived), next);
 });
 
 t.test("a resumed recovery keeps the larger distance for ids", async (t) => {
@@ -96,7 +96,7 @@ t.test("a resumed recovery keeps the larger distance for ids", async (t) => {
   const keeper = await planKeeperIn(path("old"));
   await keeper.keep({ knownUntil: Date.now(), safetyDistance: 1, idDistance: 500 });
   t.match(
-    await rebuild(["recover", "--new-cluster"], "old", "--safety-distance 10"),
+    await rebuild(["recover", "--new-cluster", "--yes"], "old", "--safety-distance 10"),
     "start at order 504 and user 504",
   );
 });

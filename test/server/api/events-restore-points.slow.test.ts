@@ -13,7 +13,7 @@ t.test("the rejection of a lost cursor lists the cursors that folio restore prin
   for (const round of [1, 2]) {
     const [file, dataDir] = [join(folder, `${round}.folio`), join(folder, String(round))];
     await backUp(join(folder, String(round - 1)), file);
-    const options = ["--data-dir", dataDir, "--safety-distance", "10", "--yes", "-o", "json"];
+    const options = ["--data-dir", dataDir, "--safety-distance", "10", "-o", "json"];
     const member = ["--node-id", "1", "--address", `127.0.0.1:${(await freePorts(1, "127.0.0.1"))(1).peer}`];
     const { code, stdout, stderr } = await folio(["restore", file, ...member, ...options]);
     t.equal(code, 0, stderr);
