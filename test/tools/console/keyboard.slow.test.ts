@@ -2,7 +2,7 @@ import type { Page } from "playwright-core";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/server/node/embedded/start-node.js";
-import { until } from "../../cluster/harness/wait.js";
+import { serves, until } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser } from "./browser.js";
 import { close, open, press, pressEnter, reach, requireAccessible, write } from "./keyboard.js";
 
@@ -27,6 +27,7 @@ async function openConsole(t: Test): Promise<Page> {
   };
   const node = await startNode({ dataDir: t.testdir(), settings });
   t.teardown(() => node.close());
+  await until(() => serves(`http://${HOST}:${rest}`));
   const browser = await openBrowser(t);
   const page = await browser.newPage({ timezoneId: "UTC" });
   page.on("pageerror", (error) => t.fail(error.message));

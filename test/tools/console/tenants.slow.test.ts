@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/server/node/embedded/start-node.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
+import { fetch, serves, until } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser } from "./browser.js";
 import { pressEnter, requireAccessible } from "./keyboard.js";
 
@@ -15,6 +15,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
   const settings = { PORT: rest, PEER_PORT: peer, HOST, ADMIN_API_KEYS: ADMIN_KEY, AUTO_CREATE: true, ...pages };
   const node = await startNode({ dataDir: t.testdir(), settings });
   t.teardown(() => node.close());
+  await until(() => serves(`http://${HOST}:${rest}`));
   const call = async (path: string, body?: object) => {
     const headers = { "x-api-key": ADMIN_KEY, "content-type": "application/json" };
     const change = body && { method: "POST", body: JSON.stringify(body) };
@@ -212,6 +213,8 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await page.keyboard.press("Enter");
     await button("a-acme-59: switch tenant").focus();
     await pressEnter(page);
+    // Typing doesn't wait for the field to be visible, and the dialog opens a frame after it is rendered.
+    await page.getByLabel("Find a tenant").waitFor();
     await page.getByLabel("Find a tenant").pressSequentially("acme");
     await link("acme").waitFor();
     await page.keyboard.press("Enter");
