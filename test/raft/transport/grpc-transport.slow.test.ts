@@ -160,7 +160,7 @@ t.test("a new stream from a peer replaces that peer's older stream", async (t) =
   t.equal(one.transport.stats.peersConnected, 1);
 });
 
-t.test("a caller that names no store can't replace a member's stream", async (t) => {
+t.test("a peer connection without a storage id can't replace the connection of a cluster member", async (t) => {
   const isDuplicate = (_peer: number, storeId: string) => storeId !== "store 2";
   const world = worldOf(t);
   const one = await world.start(1, Object.assign(new Witness(), { isDuplicate }));

@@ -5,7 +5,7 @@ import { commandEnvironment, runHere } from "./harness/in-process.js";
 import { backUp, createDataDir } from "./harness/single-node.js";
 import { person } from "./harness/terminal-user.js";
 
-t.test("no answer restores a file without a safety distance, except for a drill", async (t) => {
+t.test("folio restore requires --safety-distance or --drill, even if the user types yes", async (t) => {
   const folder = t.testdir();
   const file = join(folder, "folio.backup");
   await createDataDir(join(folder, "old"), { SG: 3 });

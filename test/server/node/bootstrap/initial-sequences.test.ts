@@ -21,7 +21,7 @@ const DOUBTFUL = `sequences:
   R: { ranges: [{ valid_until: 2090-01-01, start: 007, maximum: 9 }] }
 `;
 
-t.test("a file has the same hash as in earlier versions, and its doubtful lines get warnings", async (t) => {
+t.test("SEQUENCES_FILE has the same hash as in earlier versions, and its ambiguous values get warnings", async (t) => {
   const { hash, warnings } = await seed(t, DOUBTFUL);
   // Recorded with 0.15.0. Initial members only create a cluster together if their hashes agree.
   t.equal(hash, "fbdc3eb6ff4b");
@@ -33,7 +33,7 @@ t.test("a file has the same hash as in earlier versions, and its doubtful lines 
   t.equal(warnings.length, 3);
 });
 
-t.test("sequences are created in the file's order, with those of tenants last", async (t) => {
+t.test("the sequences of SEQUENCES_FILE are created in its order, with those of tenants last", async (t) => {
   const { definitions } = await seed(t, DOUBTFUL);
   t.same(
     definitions.map(({ prefix }) => prefix),
@@ -41,7 +41,7 @@ t.test("sequences are created in the file's order, with those of tenants last", 
   );
 });
 
-t.test("a tenant's sequence starts from its shared definition, wherever the file lists it", async (t) => {
+t.test("in SEQUENCES_FILE, a tenant's sequence inherits the shared settings, even if it is listed first", async (t) => {
   const shared = '  CN: { format_template: "CN-{SEQ:4}", per_tenant: true }\n';
   const tenant = "  acme:CN: { start: CN-0050 }\n";
   const below = await seed(t, `sequences:\n${shared}${tenant}`);

@@ -147,7 +147,7 @@ test("--unguarded numbers a table without a guard, and a dry run's text has the 
   t.match(await run("--once", "--unguarded"), { code: 0, stdout: '"numbered": 1' });
 });
 
-test("a trigger that runs after the guard is rejected, and the guard's SQL leaves the others alone", async (t, books) => {
+test("a table's trigger that runs after Folio's guard is rejected, and one that runs before it is kept", async (t, books) => {
   const trigger = (name: string, time: string) =>
     `CREATE TRIGGER ${name} ${time} UPDATE ON invoices FOR EACH ROW EXECUTE FUNCTION pass();`;
   await books.db.query(`CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$;

@@ -61,7 +61,7 @@ t.test("preview, reset and close work before a tenant's first draw, and close cr
   t.equal(readdirSync(join(folder, "all")).length, 4);
 });
 
-t.test("closing a pattern again only saves the reports that are missing, damaged or of another mode", async (t) => {
+t.test("a repeated folio close '*:INV' only saves a report again if it is damaged or outdated", async (t) => {
   const { script } = await nodeWithTenants(t, "a", "b", "c");
   const folder = t.testdir();
   const close = async (...options: readonly string[]) => {
@@ -85,7 +85,7 @@ t.test("closing a pattern again only saves the reports that are missing, damaged
 
 const skip = withoutUnixProgram("mkfifo");
 
-t.test("closing a pattern again reads only the start of each saved report", { skip }, async (t) => {
+t.test("a repeated folio close '*:INV' reads only the start of each saved report", { skip }, async (t) => {
   const { script } = await nodeWithTenants(t, "a");
   const folder = t.testdir();
   const close = () => script(["close", "*:INV", "2026-10", "--folder", folder, "--yes"]);

@@ -41,14 +41,14 @@ t.test("a node's second start reuses the code that its first one cached in the i
   t.match(stderr, join(bundle, "code-cache"));
 });
 
-t.test("a node loads its code even if its compile cache can't be written", async (t) => {
+t.test("folio node loads even if the folder of Node's compile cache can't be created", async (t) => {
   const { copy, bundle } = copyBuild();
   t.teardown(() => rmSync(copy, { recursive: true }));
   writeFileSync(join(bundle, "code-cache"), "a file in place of the folder");
   t.match((await loadNode(bundle)).stdout, "Usage: folio node");
 });
 
-t.test("a running node still serves rare calls after an upgrade has deleted its files", async (t) => {
+t.test("a running node serves Excel exports and event tickets after an upgrade has deleted its code", async (t) => {
   const { copy, bundle } = copyBuild();
   const cluster = new LocalCluster({
     nodes: 1,
