@@ -66,7 +66,13 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   {
     bug: "early-retry",
     name: "one early retry costs every lost document its number",
-    patches: [{ file: "src/sequence/levels.js", find: "importsAfterRetries: 12", replace: "importsAfterRetries: 99" }],
+    patches: [
+      {
+        file: "src/sequence/draws/import-rules.js",
+        find: "Math.min(listedSince, restoredSince(state, found))",
+        replace: "listedSince",
+      },
+    ],
   },
   {
     bug: "lone-stop",
