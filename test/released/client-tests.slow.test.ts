@@ -28,10 +28,25 @@ const FILES = [
 function adapted(source: string, path: string): string {
   // In the bundle, paths must stay relative to the test's own folder.
   const url = JSON.stringify(pathToFileURL(compiledOf(path)).href);
-  return source
+  return withTodaysBackend(source)
     .replaceAll("import.meta.url", () => url)
     .replace(/t\.same\(new Set\(methods\), .*;/, "")
     .replace("Object.getOwnPropertyNames(PlainCalls.prototype)", "[]");
+}
+
+/**
+ * The tests of 0.24.0 set `backend.answer`, but today's scripted backend reads a real state. This rewrites only that
+ * setup, and keeps the assertions. Delete it once that release is no longer the last.
+ */
+function withTodaysBackend(source: string): string {
+  if (!source.includes("statusAnswer")) return source;
+  const harness = readAt(LAST_RELEASE.commit, "test/api/harness/scripted-backend.ts");
+  const rewritten = source
+    .replace(", statusAnswer }", " }")
+    .replace("backend.answer = (query) => world.query(query);", "backend.world = world;")
+    .replace(/backend\.answer = async \(\{ kind \}\) =>[^;]*;/, 'backend.world.configured("SG", {});')
+    .replaceAll("backend.answer = ", "backend.world.query = ");
+  return `${rewritten}\n${/const statusAnswer[^;]*;/.exec(harness)}`;
 }
 
 /** Where a file that the release's tests import is now. */
