@@ -10,7 +10,7 @@ export const FIRST_LEVEL = 1;
  * The highest level that this version supports; CHANGELOG.md names each release's level. A released level never
  * changes, so the first change to apply after a release raises this number.
  */
-export const NEWEST_LEVEL = 17;
+export const NEWEST_LEVEL = 18;
 
 /**
  * The lowest level at which a cluster serves. Entries of lower levels are only replayed, by rules that were frozen at
