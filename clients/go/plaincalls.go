@@ -195,8 +195,9 @@ func (c *Client) GiveUpImport(ctx context.Context, prefix string, lastFullNumber
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.GiveUpImport, givenUpImportOf)
 }
 
-// EndSkipping turns off a restore's safety distance (administrators). Import every application's numbers first: a
-// series that is missing from those lists can then repeat numbers.
+// EndSkipping ends a restore's pause (administrators). Each counter then skips the safety distance at its next draw.
+// Import every application's numbers first: a site or tenant that began after the backup repeats those that you leave
+// out.
 func (c *Client) EndSkipping(ctx context.Context, options EndSkippingOptions) (EndedSkipping, error) {
 	request := endSkippingRequest(options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.EndSkipping, endedSkippingOf)

@@ -816,10 +816,10 @@ func unskippedCounterOf(message *sequentialid.UnskippedCounter) UnskippedCounter
 // EndedSkipping is what EndSkipping answers.
 type EndedSkipping struct {
 	Message string
-	// False if no safety distance was in effect.
+	// False if nothing was paused.
 	WasSkipping bool
-	// The counters that have neither skipped nor had an import since the restore. They can repeat lost numbers, unless you
-	// import those before their next draw.
+	// After a restore by 0.24.0 or earlier, the counters that have neither skipped nor had an import since. They can
+	// repeat lost numbers, unless you import those before their next draw.
 	Counters []UnskippedCounter
 	// There may be more such counters.
 	More bool

@@ -37,7 +37,7 @@ export class OperatingFailure extends ResponseError {
   }
 }
 
-/** A draw's failure while the cluster is skipping. It lasts until an administrator acts. */
+/** A draw's failure while a restore has paused its sequence. It lasts until an administrator acts. */
 export class DrawsPaused extends OperatingFailure {
   constructor() {
     super("NOT_EXECUTED", DRAWS_PAUSED, 1000);

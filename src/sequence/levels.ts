@@ -1,11 +1,14 @@
 import { defineLevels } from "../lib/levels.js";
 
 /**
- * The level that introduced each rule above OLDEST_LIVE_LEVEL (src/raft/state-machine/feature-levels.ts), such as
- * `rejectsTodo: 18`. A rule is off while the cluster has older members. The rest of this state machine never compares
- * levels, and tests the flags in `context.rules` instead.
+ * The level that introduced each rule above OLDEST_LIVE_LEVEL (src/raft/state-machine/feature-levels.ts). A rule
+ * is off while the cluster has older members. The rest of this state machine never compares levels, and tests the flags
+ * in `context.rules` instead.
  */
-const SINCE = {} as const;
+const SINCE = {
+  /** A restore only pauses, and each sequence resumes on its own (bounds/pause.ts). */
+  pausesSequences: 18,
+} as const;
 
 export type Rule = keyof typeof SINCE;
 export type Rules = Readonly<Record<Rule, boolean>>;

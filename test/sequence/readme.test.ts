@@ -4,7 +4,7 @@ import * as stored from "../../src/generated/folio/sequence/v1/sequence.js";
 import type { Command, CommandResult } from "../../src/sequence/command.js";
 import { dayText } from "../../src/sequence/definition/closed-periods.js";
 import { decodeMarks } from "../../src/sequence/machine/codec/rows.js";
-import { skipAhead } from "../../src/sequence/machine/restore/safety-distance.js";
+import { pauseSequences } from "../../src/sequence/machine/restore/pause-sequences.js";
 import { buildPeriodReport, findPeriod } from "../../src/sequence/public/queries.js";
 import type { NumberRange } from "../../src/sequence/state/series.js";
 import type { OfflineNode } from "../../src/server/recovery/rebuild/offline-node.js";
@@ -130,7 +130,7 @@ async function restore(world: NumberingWorld, backup: NumberingWorld, distance: 
     run: async (commands) => world.entry(commands).results,
   };
   const window = { from: world.time, to: world.time, now: world.time };
-  await skipAhead(node as OfflineNode, world.state, { distance, provenance: NOBODY, reason: "restored", window });
+  await pauseSequences(node as OfflineNode, world.state, { distance, provenance: NOBODY, reason: "restored", window });
 }
 
 async function reportedJumps(world: NumberingWorld): Promise<string> {

@@ -326,8 +326,8 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
   }
 
   /**
-   * Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is missing
-   * from those lists can then repeat numbers.
+   * Ends a restore's pause (administrators). Each counter then skips the safety distance at its next draw. Import every
+   * application's numbers first: a site or tenant that began after the backup repeats those that you leave out.
    */
   async endSkipping(options: EndSkippingOptions): Promise<EndedSkipping> {
     options = checkObject(options, shapes.EndSkippingOptions);

@@ -526,11 +526,11 @@ export const unskippedCounterOf: (message: wire.UnskippedCounter) => UnskippedCo
 
 export interface EndedSkipping {
   readonly message: string;
-  /** False if no safety distance was in effect. */
+  /** False if nothing was paused. */
   readonly wasSkipping: boolean;
   /**
-   * The counters that have neither skipped nor had an import since the restore. They can repeat lost numbers, unless you import
-   * those before their next draw.
+   * After a restore by 0.24.0 or earlier, the counters that have neither skipped nor had an import since. They can repeat lost
+   * numbers, unless you import those before their next draw.
    */
   readonly counters: readonly UnskippedCounter[];
   /** There may be more such counters. */

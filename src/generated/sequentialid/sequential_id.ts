@@ -989,11 +989,11 @@ export interface EndSkippingRequest {
 
 export interface EndSkippingResponse {
   message: string;
-  /** False if no safety distance was in effect. */
+  /** False if nothing was paused. */
   wasSkipping: boolean;
   /**
-   * The counters that have neither skipped nor had an import since the restore. They can repeat lost numbers, unless
-   * you import those before their next draw.
+   * After a restore by 0.24.0 or earlier, the counters that have neither skipped nor had an import since. They can
+   * repeat lost numbers, unless you import those before their next draw.
    */
   counters: UnskippedCounter[];
   /** There may be more such counters. */
@@ -12883,8 +12883,8 @@ export const SequentialIDServiceService = {
     responseDeserialize: (value: Buffer): GiveUpImportResponse => GiveUpImportResponse.decode(value),
   },
   /**
-   * Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
-   * missing from those lists can then repeat numbers.
+   * Ends a restore's pause (administrators). Each counter then skips the safety distance at its next draw. Import every
+   * application's numbers first: a site or tenant that began after the backup repeats those that you leave out.
    */
   endSkipping: {
     path: "/sequentialid.SequentialIDService/EndSkipping" as const,
@@ -13037,8 +13037,8 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
    */
   giveUpImport: handleUnaryCall<GiveUpImportRequest, GiveUpImportResponse>;
   /**
-   * Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
-   * missing from those lists can then repeat numbers.
+   * Ends a restore's pause (administrators). Each counter then skips the safety distance at its next draw. Import every
+   * application's numbers first: a site or tenant that began after the backup repeats those that you leave out.
    */
   endSkipping: handleUnaryCall<EndSkippingRequest, EndSkippingResponse>;
   /**
@@ -13587,8 +13587,8 @@ export interface SequentialIDServiceClient extends Client {
     callback: (error: ServiceError | null, response: GiveUpImportResponse) => void,
   ): ClientUnaryCall;
   /**
-   * Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
-   * missing from those lists can then repeat numbers.
+   * Ends a restore's pause (administrators). Each counter then skips the safety distance at its next draw. Import every
+   * application's numbers first: a site or tenant that began after the backup repeats those that you leave out.
    */
   endSkipping(
     request: EndSkippingRequest,

@@ -14,6 +14,7 @@ export {
   withinLimit,
 } from "./carried-counters.js";
 export { carryOver } from "./carry-over.js";
+export { deferredSkipOf, distanceEnd } from "./deferred-skips.js";
 export {
   advanceToEnd,
   ENDS_MAX,
@@ -24,8 +25,19 @@ export {
   openEnd,
   openEnds,
   putEnd,
+  rejectsImportsAboveCounter,
   type UnfinishedImport,
 } from "./list-ends.js";
+export {
+  awaitsList,
+  followChange,
+  followCounter,
+  isPaused,
+  pauseNewSequence,
+  pauseOf,
+  pauseSequence,
+  resumeSequence,
+} from "./pause.js";
 export {
   firstFresh,
   firstSlot,
@@ -36,7 +48,7 @@ export {
   type SeriesPosition,
 } from "./position.js";
 export { lastSkippedDay, recordSkip, resetBelowSkip, resetToRemember } from "./restored-counters.js";
-export { isSkipping, noteImport, rejectsImportsAboveCounter, wasImportedSinceRestore } from "./since-restore.js";
+export { isSkipping, noteImport, wasImportedSinceRestore } from "./since-restore.js";
 export { addSkipPoints } from "./skip-points.js";
 export { notGrantedIn, SKIP_FIELDS, SKIP_REASONS, skipDetails, skipOf, withSkip } from "./skip-records.js";
 export {
@@ -45,6 +57,7 @@ export {
   owesRestoreSkip,
   type PendingSkip,
   recordRestoreSkip,
+  skipBeforeDraw,
   skipsWithin,
   totalDistance,
   waiveSkipIfForced,

@@ -14,6 +14,7 @@ import { normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import {
   type EndNote,
+  hasDrawn,
   type ListEnd,
   NO_FLOOR,
   type NumberRange,
@@ -21,7 +22,8 @@ import {
   type SeriesRef,
 } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
-import { rejectsImportsAboveCounter } from "./since-restore.js";
+import { awaitsList } from "./pause.js";
+import { isSkipping } from "./since-restore.js";
 
 // An import takes many commands, and may stop after any of them. So its first command announces the last number that
 // the list has for each series: the list end. A draw that comes before the import has finished skips past that end
@@ -91,6 +93,15 @@ export function noteEnds(
     countAsIssued(state, sequence, counter, place.day);
   }
   return noted;
+}
+
+/**
+ * Whether imports above the counter must be rejected, because Folio drew the latest number itself: two systems would be
+ * issuing numbers at once. That doesn't apply after a restore, when the list holds Folio's own lost draws.
+ */
+export function rejectsImportsAboveCounter(state: SequenceState, series: Series | undefined): boolean {
+  if (series === undefined || isSkipping(state.restore()) || awaitsList(state, series)) return false;
+  return hasDrawn(series) && series.current === series.run?.last;
 }
 
 /**

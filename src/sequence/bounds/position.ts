@@ -17,7 +17,7 @@ import { type PendingSkip, skipBeforeDraw, wasRaised } from "./skips.js";
 // | texts issued under earlier settings (state/ledger.ts) | stays above | stays above | needs `force` to go back |
 // | a site's other spellings (compat/spellings.ts)        | stays above | stays above | needs `force` to go back |
 // | a carried counter (carried-counters.ts)               | stays above | ignores it  | may go back              |
-// | a restore's safety distance (skips.ts)                | skips it    | ignores it  | leaves it to the draw    |
+// | a restore's safety distance (deferred-skips.ts)       | skips it    | ignores it  | needs `force` to go back |
 // | the end of an unfinished import (list-ends.ts)        | skips it    | ignores it  | needs `force` to go back |
 //
 // Previews and restores ask as a draw does: a preview predicts one, and a safety distance begins where the lost draws

@@ -1,9 +1,9 @@
-import { hasDrawn, type Series, type SeriesRef } from "../state/series.js";
+import type { SeriesRef } from "../state/series.js";
 import type { Restore, SequenceState, SinceRestore } from "../state/state.js";
 
 const NOTHING: SinceRestore = { index: 0, skipPoints: [], importedIndex: 0 };
 
-/** Whether the cluster is between a restore and `folio end-skipping`. */
+/** Whether the cluster is between a restore below level 18, which skipped at once, and `folio end-skipping`. */
 export function isSkipping(restore: Restore | undefined): restore is Restore {
   return restore !== undefined && restore.skips.length > 0;
 }
@@ -33,15 +33,4 @@ export function wasImportedSinceRestore(state: SequenceState, name: SeriesRef): 
 export function noteImport(state: SequenceState, name: SeriesRef, index: number): void {
   if (!isSkipping(state.restore()) || wasImportedSinceRestore(state, name)) return;
   state.putSinceRestore(name, { ...sinceRestore(state, name), index, importedIndex: index });
-}
-
-/**
- * Whether imports above the counter must be rejected, because Folio drew the latest number itself: two systems would be
- * issuing numbers at once. That doesn't apply while skipping after a restore, when the list holds Folio's own lost
- * draws. Say a retry has drawn 21, and the list has 501 to 503. If those were rejected, Folio would issue them again
- * later.
- */
-export function rejectsImportsAboveCounter(state: SequenceState, series: Series | undefined): boolean {
-  if (isSkipping(state.restore())) return false;
-  return series !== undefined && hasDrawn(series) && series.current === series.run?.last;
 }

@@ -3,14 +3,17 @@ import type { Definition } from "../definition/definition.js";
 import { distanceInSlots } from "../draws/ranges.js";
 import {
   type DrawSkip,
+  type ListEnd,
   NO_FLOOR,
   type NumberRange,
   nextCounter,
   roomFrom,
   type Series,
+  type SeriesRef,
   type SeriesReset,
 } from "../state/series.js";
 import type { Restore, RestoreSkip, SequenceState } from "../state/state.js";
+import { deferredSkipOf } from "./deferred-skips.js";
 import { endOf, openEnd } from "./list-ends.js";
 import { isSkipping } from "./since-restore.js";
 import { passSkipPoints, reachedSkipPoint, skipPoints } from "./skip-points.js";
@@ -18,14 +21,13 @@ import { passSkipPoints, reachedSkipPoint, skipPoints } from "./skip-points.js";
 // Some numbers were issued although the state doesn't have them: by draws that a restore lost, or by a previous system
 // whose list is only partly imported. A draw skips them first.
 //
-// The invariant (`assertSkipped`): a series only issues a number once it has skipped for every restore in
-// `Restore.skips`, again at the points where its ranges have changed since (skip-points.ts), and past the end of its
-// unfinished import.
+// The invariant (`assertSkipped`): a series only issues a number once it has made its deferred skip (deferred-skips.ts),
+// and has passed the end of its unfinished import.
 //
-// A restore moves the counters of the series in the backup: with a safety distance of 20, a counter at 7 continues with
-// 28. But the lost data may have begun another series, and drawn 1 to 3 there. So every series that the restore
-// couldn't move by the whole distance skips it at its next draw, which gets 21 here. `folio end-skipping` ends that by
-// emptying `Restore.skips`.
+// Below level 18, a restore skipped at once: with a safety distance of 20, it moved a counter at 7 to 27. Until `folio
+// end-skipping` empties `Restore.skips`, every series that it didn't move skips the distance at its next draw, and again
+// at the points where its ranges have changed since (skip-points.ts). No restore is made that way now, but a cluster
+// can be upgraded in that state.
 
 /**
  * Distances add up. Take two restores, with distances of 100 and 50. A series that was created between them skipped to
@@ -85,8 +87,14 @@ export function wasRaised(state: SequenceState, { prefix, floorGeneration }: Ser
   return isSkipping(state.restore()) && floorGeneration < (state.sequence(prefix)?.ledger.floor.skipGeneration ?? 0);
 }
 
-/** Whether the series has yet to make its first skip for a restore that came after the entry `index`. */
-export function awaitsRestoreSkip(state: SequenceState, series: Series | undefined, index: number): boolean {
+/** Whether the series has yet to skip past this list end for a restore. */
+export function awaitsRestoreSkip(
+  state: SequenceState,
+  name: SeriesRef,
+  series: Series | undefined,
+  { since: index, counter }: ListEnd,
+): boolean {
+  if ((deferredSkipOf(state, name, series)?.last ?? NO_FLOOR) >= counter) return true;
   return (state.restore()?.skips ?? NO_SKIPS).some(({ since }) => since > Math.max(index, series?.restoredIndex ?? 0));
 }
 
@@ -131,7 +139,8 @@ export function skipBeforeDraw(
   const { prefix, step } = definition;
   const end = openEnd(state, prefix, place, series);
   const restore = state.restore();
-  if (end === NO_FLOOR && !isSkipping(restore)) return undefined;
+  const deferred = restore && deferredSkipOf(state, series ?? { ...place, prefix }, series);
+  if (end === NO_FLOOR && deferred === undefined && !isSkipping(restore)) return undefined;
   const first = nextCounter(definition, series?.current, floor);
   // With a step of 10 and a list that ends at 15, the draw skips 20 and gets 30. Otherwise 10 and 20 could be recorded as
   // neighbouring slots, with no gap between them for the import to put 15 in.
@@ -141,7 +150,8 @@ export function skipBeforeDraw(
   const past = (cause: PendingSkip["cause"], { highest, distance }: Unknown) =>
     skipPast(cause, definition, first, { highest: Math.max(highest, listed), distance }, time);
 
-  const owed = lostIn(owedSkips(state, series), prefix);
+  const lostBefore = lostIn(owedSkips(state, series), prefix);
+  const owed = deferred === undefined ? lostBefore : { highest: deferred.last, distance: lostBefore?.distance ?? 0 };
   const skip = owed === undefined ? past("import", NOTHING_LOST) : past("restore", owed);
   const next = nextCounter(definition, skip.range?.last ?? series?.current, floor);
   const point = next === undefined ? undefined : reachedSkipPoint(state, definition, next, time);
@@ -188,14 +198,17 @@ export function recordRestoreSkip(
 ): void {
   // Only the first skip sets `firstAfterRestore`. Say that a draw skipped to 21, and a later one to 521. If an imported list
   // then has 21 too, that is a duplicate. Had the second skip moved the field, 21 would pass as drawn before the restore.
-  if (owesRestoreSkip(state, series.prefix, series)) markRestored(series, skipped, index);
+  const isFirst = deferredSkipOf(state, series, series) !== undefined || owesRestoreSkip(state, series.prefix, series);
+  if (isFirst) markRestored(series, skipped, index);
+  series.deferredSkip = undefined;
   passSkipPoints(state, definition, drawn, index);
 }
 
 /** Asserts the invariant at the top of this file, after a draw has skipped and before it takes the numbers `fresh`. */
 export function assertSkipped(state: SequenceState, definition: Definition, series: Series, fresh: NumberRange): void {
   const { prefix } = series;
-  invariant(!owesRestoreSkip(state, prefix, series), "a series must skip for a restore before it draws");
+  const owesSkip = deferredSkipOf(state, series, series) !== undefined || owesRestoreSkip(state, prefix, series);
+  invariant(!owesSkip, "a series must skip for a restore before it draws");
   invariant(!skipsWithin(state, definition, 0, fresh.first), "a draw must skip at each point that it has reached");
   invariant(fresh.first > openEnd(state, prefix, series, series), "a draw must pass the end of an unfinished import");
 }

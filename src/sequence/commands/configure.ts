@@ -1,5 +1,13 @@
 import type { CommandContext } from "../apply-context.js";
-import { addSkipPoints, carryOver, isOutdated, owesRestoreSkip, type ResetCounters } from "../bounds/bounds.js";
+import {
+  addSkipPoints,
+  carryOver,
+  followChange,
+  isOutdated,
+  owesRestoreSkip,
+  pauseNewSequence,
+  type ResetCounters,
+} from "../bounds/bounds.js";
 import type { CommandKind } from "../command-kind.js";
 import {
   type Definition,
@@ -122,14 +130,17 @@ function define(
   const before = current ?? initialDefinition(state, prefix, context.time);
   const target = sequence ?? buildSequence(state, next, context);
   if (next !== current) {
-    const refusal = sequence && amendAndCarry(state, sequence, next, command);
+    const refusal = sequence && amendAndCarry(state, sequence, next, command, context);
     if (refusal !== undefined) return refusal;
     storeDefinition(state, target, context);
     // After a restore, the series skips its safety distance again if the granted ranges change.
     if (!isSameValue(before.ranges, next.ranges)) addSkipPoints(state, before, next, context);
   }
-  // Lets a later draw from "inv" be rejected as a typo of "INV".
-  if (sequence === undefined) state.indexLetterCase(prefix);
+  if (sequence === undefined) {
+    // Lets a later draw from "inv" be rejected as a typo of "INV".
+    state.indexLetterCase(prefix);
+    pauseNewSequence(state, prefix);
+  }
   if (isNewFormat) state.putFormatChange(next);
   if (command.allowsOverlap === true) {
     target.ledger.overlapAllowedIndex = context.index;
@@ -185,6 +196,7 @@ function amendAndCarry(
   sequence: Sequence,
   wanted: Definition,
   { prefix, resetCounters }: Configure,
+  context: CommandContext,
 ): Refused | undefined {
   const before = sequence.definition;
   if (resetCounters && identityText(wanted) !== identityText(before) && isOutdated(resetCounters, sequence)) {
@@ -201,6 +213,7 @@ function amendAndCarry(
     version === before.version ? before : state.definitionVersion(prefix, version);
   const counters = resetCounters?.counters ?? [];
   carryOver(state, sequence, { before, lastUse, counters, followsLostDraws, versions });
+  followChange(state, sequence, { before, generation: floor.generation }, context);
   return undefined;
 }
 

@@ -4,6 +4,7 @@ import {
   advanceToEnd,
   ENDS_MAX,
   firstSlot,
+  followCounter,
   type LastListed,
   locate,
   noteEnds,
@@ -110,7 +111,9 @@ function applyImport(state: SequenceState, given: Import, context: CommandContex
   const sequence = result.kind === "refused" ? undefined : state.sequence(given.prefix);
   if (result.kind === "refused" || sequence === undefined) return result;
   const { prefix, period, definition, scope } = result;
-  noteImport(state, { prefix, period, scopeKey: scopeKeyOf(definition.scope, scope) }, context.index);
+  const name = { prefix, period, scopeKey: scopeKeyOf(definition.scope, scope) };
+  noteImport(state, name, context.index);
+  followCounter(state, name, context);
   const notedEnds = noteEnds(state, sequence, given, context);
   if (notedEnds.length === 0) return result;
   indexInAudit(state, sequence, context.index);

@@ -1,11 +1,14 @@
 import type { CommandContext } from "../apply-context.js";
 import {
+  deferredSkipOf,
+  followCounter,
   forgetEnd,
   goBelowCarried,
   locate,
   notGrantedIn,
   openEnd,
   openSeries,
+  pauseOf,
   raisedToCarried,
   recordSkip,
   resetToRemember,
@@ -28,7 +31,7 @@ import { dateRefusal, scopeRefusal } from "../draws/select-series.js";
 import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import { freezePool } from "../slots/pool.js";
 import { dateReset, frozenResetRefusal } from "../slots/slot-dates.js";
-import { isFormUnused, type Ledger, recordFormat, type Sequence } from "../state/ledger.js";
+import { isFormUnused, type Ledger, NOTHING_ISSUED, recordFormat, type Sequence } from "../state/ledger.js";
 import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import type { ResetRecord } from "../state/reset-record.js";
@@ -60,8 +63,8 @@ export interface Reset extends NormalForms {
   /** Empty: the current period. */
   readonly period: string;
   /**
-   * The skipped slots may have been issued without this cluster knowing (a safety distance after recovery), so later
-   * checks treat them as issued. Not available through the API.
+   * A restore makes the reset, because the lost data may have issued the skipped slots. So later checks treat them as
+   * issued. Not available through the API.
    */
   readonly mayBeIssued?: boolean;
   /** A later reset of this sequence with the same key changes nothing, and gets this one's result. */
@@ -76,7 +79,7 @@ export interface ResetDone extends ResetRecord {
 /** Answers a resend before any check, so that nothing that has happened since the first attempt can reject it. */
 function applyOnce(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
   const { prefix, resetKey, newValue, force, period } = reset;
-  const apply = reset.mayBeIssued === true ? applySafetyDistance : applyReset;
+  const apply = reset.mayBeIssued === true ? applyRestoreSkip : applyReset;
   if (resetKey === undefined) return apply(state, reset, context);
   const { site, partition, documentType } = normalizedScope(reset);
   const fingerprint = JSON.stringify([newValue, force, period, site, partition, documentType]);
@@ -130,7 +133,10 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const isFormatNew = mayStartAnew(ledger, found, reset, textFloor(state, sequence, target, found));
   const plan = planMove(state, target, position, { newValue, force, isFormatNew });
   if (isRefused(plan)) return plan;
-  const violation = profiledResetRefusal(definition, found, plan) ?? repeatRefusal(state, reset, { ...place, found });
+  const violation =
+    profiledResetRefusal(definition, found, plan) ??
+    repeatRefusal(state, reset, { ...place, found }) ??
+    distanceRefusal(state, reset, target, found);
   if (violation !== undefined) return violation;
   if (state.sequence(prefix) === undefined) createSequence(state, sequence);
   const series = openSeries(state, sequence, place, position, !plan.newEpoch);
@@ -140,15 +146,54 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   indexReset(state, series, plan, context);
   waiveSkipIfForced(state, definition, series, plan, context.index);
   ledger.resetVersion = definition.version;
-  return finishMove(state, target, series, { ...plan, carried: position.carried }, context);
+  const carriesLost = ledger.carried.some(({ isLost }) => isLost);
+  const done = finishMove(state, target, series, { ...plan, carried: position.carried }, context);
+  moveDeferredSkip(state, series, { ...plan, carriesLost }, context);
+  return done;
 }
 
 /**
- * A restore's skip over its safety distance. Every profile allows it, since a gap is better than a duplicate. It never
- * creates a tenant's sequence: if that was lost, we don't know which definition it had. Such a sequence skips the
- * distance at its first draw instead.
+ * Rejects a reset into the safety distance that a resumed sequence has yet to skip. A format that is new since then is
+ * exempt, because no lost draw can have used it.
  */
-function applySafetyDistance(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
+function distanceRefusal(
+  state: SequenceState,
+  { prefix, newValue, force }: Reset,
+  { sequence, place }: Target,
+  found: Series | undefined,
+): Refused | undefined {
+  const { last = NO_FLOOR } = deferredSkipOf(state, { prefix, ...place }, found) ?? {};
+  const isAllowed = force || pauseOf(state, prefix) !== undefined || sequence.ledger.form.highest === NOTHING_ISSUED;
+  if (isAllowed || newValue >= last) return undefined;
+  return refused("CONFLICT", "newValue", "resetBelowDistance", { last, newValue });
+}
+
+/**
+ * During the pause, a reset may repeat a lost one, so the safety distance follows it. Afterwards it decides the next
+ * number, so it ends the skip if it goes below that.
+ * @param plan.carriesLost a carried counter protects the series instead of a skip, and the reset may have freed it
+ */
+function moveDeferredSkip(
+  state: SequenceState,
+  series: Series,
+  { newEpoch, carriesLost }: SeriesReset & { readonly carriesLost: boolean },
+  context: CommandContext,
+): void {
+  const skip = deferredSkipOf(state, series, series);
+  const isPaused = pauseOf(state, series.prefix) !== undefined;
+  // An empty skip stays, because the draw that makes it also stops reusing released numbers.
+  if (skip !== undefined && (newEpoch || (!isPaused && series.current < skip.last))) {
+    state.putSeries(Object.assign(series, { deferredSkip: { ...skip, last: NO_FLOOR, issued: NO_FLOOR } }));
+  }
+  if (skip !== undefined || carriesLost) followCounter(state, series, context);
+}
+
+/**
+ * A restore's skip over the numbers that its archive shows, and below level 18 also over its safety distance. Every
+ * profile allows it, since a gap is better than a duplicate. It never creates a tenant's sequence: if that was lost, we
+ * don't know which definition it had.
+ */
+function applyRestoreSkip(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
   const { prefix, newValue, force } = reset;
   const target = targetOf(state, state.sequence(prefix), reset, context);
   if (isRefused(target)) return target;

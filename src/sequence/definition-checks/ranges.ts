@@ -10,6 +10,7 @@ import {
   spanOf,
 } from "../definition/ranges.js";
 import { invalid, type Refused, refused } from "../refusal.js";
+import { lastIssued } from "../slots/fills.js";
 import { NO_FLOOR, type Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 import { snakeCase } from "../text.js";
@@ -79,8 +80,8 @@ export function rangeInUseRefusal(current: Definition, next: Definition, counter
  */
 export function issuedBelowDistance(state: SequenceState, series: Series | undefined): number | undefined {
   if (series?.firstAfterRestore === undefined) return undefined;
-  const { current, guard, run, listEnd, firstAfterRestore } = series;
-  const issued = Math.max(run?.last ?? NO_FLOOR, state.fills.of(series).at(-1)?.last ?? NO_FLOOR);
+  const { current, guard, listEnd, firstAfterRestore } = series;
+  const issued = lastIssued(state, series);
   // A restore's reset raises the guard to the counter. An operator's forward reset doesn't.
   const isRestored = current === guard && current >= firstAfterRestore && current > issued;
   return isRestored ? Math.max(issued, listEnd?.counter ?? NO_FLOOR) : undefined;

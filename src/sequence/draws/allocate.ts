@@ -7,6 +7,7 @@ import {
   locate,
   openSeries,
   type PendingSkip,
+  pauseNewSequence,
   recordRestoreSkip,
   type SeriesPosition,
 } from "../bounds/bounds.js";
@@ -361,6 +362,7 @@ function storeDraw(
 export function createSequence(state: SequenceState, sequence: Sequence): void {
   state.putDefinition(sequence);
   state.indexLetterCase(sequence.definition.prefix);
+  pauseNewSequence(state, sequence.definition.prefix);
 }
 
 /**

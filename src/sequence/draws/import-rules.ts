@@ -1,5 +1,5 @@
 import type { CommandContext } from "../apply-context.js";
-import { rejectsImportsAboveCounter, textFloor } from "../bounds/bounds.js";
+import { awaitsList, deferredSkipOf, rejectsImportsAboveCounter, textFloor } from "../bounds/bounds.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { numberRenderer } from "../format/render.js";
 import { invalid, messageOf, type Refused, refused } from "../refusal.js";
@@ -18,7 +18,7 @@ import {
 import { fillFrom, isImportedSlot, markOf, runFrom, runOf, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Drawn } from "../state/draw-request.js";
 import type { Sequence } from "../state/ledger.js";
-import { hasDrawn, NO_FLOOR, type NumberRange, nextCounter, type Series } from "../state/series.js";
+import { hasDrawn, NO_FLOOR, type NumberRange, nextCounter, type Series, type SeriesRef } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { ChangePosition } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
@@ -95,7 +95,7 @@ function drewBeforeItsRow(state: SequenceState, list: ImportRequest): boolean {
   const { prefix, step } = sequence.definition;
   const listEnd = found === undefined ? state.listEnd({ prefix, ...list.place }) : found.listEnd;
   const listedSince = listEnd === undefined || range.last > listEnd.counter ? NEVER : listEnd.since;
-  const since = Math.min(listedSince, restoredSince(state, found));
+  const since = Math.min(listedSince, restoredSince(state, { prefix, ...list.place }, found));
   if (since === NEVER) return false;
   const exact = state.documentDraw(prefix, documentRef);
   const record = currentRecord(state, { prefix, documentRef, scope: EMPTY_SCOPE }, exact);
@@ -107,12 +107,10 @@ function drewBeforeItsRow(state: SequenceState, list: ImportRequest): boolean {
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/**
- * The entry from which on a document may have drawn again because a restore lost its first number. That is the first
- * entry of the oldest restore that is still skipping or, after `folio end-skipping`, the series' own `restoredIndex`.
- */
-function restoredSince(state: SequenceState, series: Series | undefined): number {
-  return Math.min(state.restore()?.skips.at(-1)?.since ?? NEVER, series?.restoredIndex || NEVER);
+/** The entry from which on a document may have drawn again because a restore lost its first number. */
+function restoredSince(state: SequenceState, name: SeriesRef, series: Series | undefined): number {
+  const skip = deferredSkipOf(state, name, series) ?? state.restore()?.skips.at(-1);
+  return Math.min(skip?.since ?? NEVER, series?.restoredIndex || NEVER);
 }
 
 function wasImported(state: SequenceState, { prefix, period, epoch, definition, scope, ranges }: Drawn): boolean {
@@ -149,7 +147,7 @@ function knownRefusal(
   const drawn = within(known, { first: firstDrawn, last }) ?? known;
   const refusal = isImported
     ? undefined
-    : (twoSystemsRefusal(list, series, known) ?? unusedRefusal(state, list, series, drawn, steadyTime));
+    : (twoSystemsRefusal(state, list, series, known) ?? unusedRefusal(state, list, series, drawn, steadyTime));
   if (refusal !== undefined) return refusal;
   if (list.documentRef === "" || voidMatch === "unknown") return undefined;
   if (isImported) return importedForOtherDocument(list, first);
@@ -179,7 +177,13 @@ function matchVoidNumber(
  * Rejects a listed number that Folio drew itself, since two systems would then have issued it. Numbers drawn before a
  * restore are allowed: after a restore, operators import a list of all their documents, which includes those.
  */
-function twoSystemsRefusal(list: ImportRequest, series: Series, known: SlotRange): Refused | undefined {
+function twoSystemsRefusal(
+  state: SequenceState,
+  list: ImportRequest,
+  series: Series,
+  known: SlotRange,
+): Refused | undefined {
+  if (awaitsList(state, series)) return undefined;
   const drawnTwice = (counter: number) =>
     refused("CONFLICT", "first", "drawnByTwoSystems", { number: numberText(list, counter) });
   const { firstAfterRestore: first = known.last + 1 } = series;

@@ -1,6 +1,6 @@
 import type { StateStore } from "../../raft/machine.js";
 import type { CommandContext } from "../apply-context.js";
-import { covering, owesRestoreSkip, readingPoint } from "../bounds/bounds.js";
+import { covering, owesRestoreSkip, pauseOf, readingPoint } from "../bounds/bounds.js";
 import type { ConfigureDryRun, MovedNumber } from "../change-advice.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
 import { CORRECT_DATE, type CorrectDate, type DateCorrected } from "../commands/correct-date.js";
@@ -69,7 +69,8 @@ function carriedEffects(
   { ledger }: Sequence,
   prefix: string,
 ): Pick<ConfigureDryRun, "reset" | "carriesHighest"> {
-  if (owesRestoreSkip(tables, prefix, undefined)) return { carriesHighest: true };
+  if (owesRestoreSkip(tables, prefix, undefined) || (pauseOf(tables, prefix)?.gap ?? 0) > 0)
+    return { carriesHighest: true };
   const { floor } = ledger;
   // A counter that was carried for a restore belongs to no settings, and no reset has moved it.
   const carried = ledger.carried.filter(({ isDormant, identity }) => !isDormant && identity !== "");

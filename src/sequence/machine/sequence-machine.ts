@@ -10,7 +10,7 @@ import type {
   PrepareResult,
   StateStore,
 } from "../../raft/machine.js";
-import { isSkipping, totalDistance } from "../bounds/bounds.js";
+import { isPaused, isSkipping, totalDistance } from "../bounds/bounds.js";
 import { applyCommand, type Command, type CommandResult } from "../command.js";
 import type { History } from "../command-kind.js";
 import { NumberRenderers } from "../format/render.js";
@@ -96,8 +96,15 @@ export class SequenceMachine implements Machine {
     return this.tables.settings()?.timeZone ?? "";
   }
 
-  get isSkipping(): boolean {
-    return isSkipping(this.tables.restore());
+  /** Whether a restore has paused the sequence. */
+  isPaused(prefix: string): boolean {
+    return isPaused(this.tables, prefix);
+  }
+
+  /** Whether any sequence may draw since the latest restore. */
+  get hasResumed(): boolean {
+    const restore = this.tables.restore();
+    return restore !== undefined && (restore.pause?.hasResumed ?? !isSkipping(restore));
   }
 
   /**
@@ -110,9 +117,10 @@ export class SequenceMachine implements Machine {
     return reservation?.late === true && reservation.settled === undefined;
   }
 
-  /** The last restore, while new series skip its safety distance. */
-  get skipping(): { readonly time: number; readonly distance: number } | undefined {
+  /** The last restore, until its pause has ended for all sequences. */
+  get pause(): { readonly time: number; readonly distance: number } | undefined {
     const restore = this.tables.restore();
+    if (restore?.pause !== undefined) return { time: restore.time, distance: restore.pause.distance };
     return isSkipping(restore) ? { time: restore.time, distance: totalDistance(restore) } : undefined;
   }
 

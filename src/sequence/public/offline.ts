@@ -2,9 +2,10 @@
 
 export { EventCursors } from "../machine/audit/event-cursors.js";
 export { type OwedSkips, readOwedSkips } from "../machine/restore/inherited-skips.js";
+export type { SkippedSeries } from "../machine/restore/known-numbers.js";
+export { type EncodedCommands, isRestorable, pauseSequences } from "../machine/restore/pause-sequences.js";
 export { type Proposal, propose, recentRate } from "../machine/restore/proposal.js";
 export { beyond, mergeReaches, type Reach, readReaches } from "../machine/restore/reaches.js";
-export { type EncodedCommands, type SkippedSeries, skipAhead } from "../machine/restore/safety-distance.js";
 export { possibleSetBacks } from "../machine/restore/set-backs.js";
 export { findShortfall, type Shortfall } from "../machine/restore/shortfall.js";
 export type { HistoryEnd, Restore } from "../state/state.js";

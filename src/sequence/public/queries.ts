@@ -19,6 +19,7 @@ export * from "../machine/queries/periods/periods.js";
 export * from "../machine/queries/sequences/counters.js";
 export * from "../machine/queries/sequences/definitions.js";
 export * from "../machine/queries/sequences/overlaps.js";
+export * from "../machine/queries/sequences/paused.js";
 export * from "../machine/queries/sequences/pending-skips.js";
 export * from "../machine/queries/sequences/status.js";
 export * from "../machine/queries/sequences/tenants-and-keys.js";

@@ -1,4 +1,4 @@
-import type { NumberRange, Series } from "../state/series.js";
+import { NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
 import { indexFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { hasSlot, runFrom, runOf } from "./slots.js";
@@ -111,4 +111,9 @@ export function addFill(state: SequenceState, series: Series, fill: SlotRange, e
   series.issued += sizeOf(fill);
   state.fills.put(series, fills);
   state.fills.index(series, first, entry);
+}
+
+/** The highest counter that a draw or an import has issued in the series' epoch; NO_FLOOR if there is none. */
+export function lastIssued(state: SequenceState, series: Series): number {
+  return Math.max(series.run?.last ?? NO_FLOOR, state.fills.of(series).at(-1)?.last ?? NO_FLOOR);
 }

@@ -46,6 +46,8 @@ export interface Ledger {
   unskipped: Extent | undefined;
   /** `unskipped` as it was when the last restore moved a counter. */
   atRestore: Extent | undefined;
+  /** The entry that last resumed the sequence with complete lists, which cancels all earlier deferred skips; 0 if none. */
+  completeIndex: number;
 }
 
 /** How far a sequence's numbers go. */
@@ -78,6 +80,8 @@ export interface CarriedCounter extends DatedCounter {
   readonly isDormant: boolean;
   /** The only formats that it applies to, by a version of each; undefined until Folio has issued numbers beyond it. */
   readonly tiedTo?: { readonly versions: readonly number[] } | undefined;
+  /** It stands for the draws that a restore may have lost, so complete lists remove it (bounds/pause.ts). */
+  readonly isLost?: boolean | undefined;
 }
 
 /** What a later sequence of the same name needs from a deleted one. */
@@ -178,6 +182,7 @@ export function emptyLedger(prefix: string, width: number, former?: FormerSequen
     lastUse: undefined,
     unskipped: undefined,
     atRestore: undefined,
+    completeIndex: 0,
   };
 }
 

@@ -93,6 +93,18 @@ export interface Series extends SeriesRef {
    * no restore has moved it in this epoch since level 16.
    */
   resetBeforeSkip: number | undefined;
+  /** It may have been cancelled since, so read it through bounds/deferred-skips.ts. */
+  deferredSkip: DeferredSkip | undefined;
+}
+
+/** A restore's safety distance, which a series skips at its next draw (bounds/deferred-skips.ts). */
+export interface DeferredSkip {
+  /** The entry that recorded it. */
+  readonly since: number;
+  /** The last counter to skip; NO_FLOOR if there is none. */
+  readonly last: number;
+  /** The highest counter that the archive or replaced data shows as issued; NO_FLOOR if they show none. */
+  readonly issued: number;
 }
 
 /** Where the list of an unfinished import ends in a series. */
@@ -205,6 +217,7 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     listEnd: undefined,
     loweredVersion: 0,
     resetBeforeSkip: undefined,
+    deferredSkip: undefined,
   };
 }
 

@@ -2,10 +2,10 @@ import type { Definition } from "../definition/definition.js";
 import type { NumberFormat } from "../definition/definition-template.js";
 import type { KeyRing } from "./api-keys.js";
 import type { IdempotencyRecord, KeyScope, KeyUsage, Lanes } from "./idempotency-record.js";
-import type { FormerSequence, Sequence } from "./ledger.js";
+import type { Extent, FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
 import type { KeyedReset } from "./reset-record.js";
-import type { ListEnd, NumberRange, Run, Series, SeriesRef } from "./series.js";
+import type { DeferredSkip, ListEnd, NumberRange, Run, Series, SeriesRef } from "./series.js";
 import type { Settings } from "./settings.js";
 import type { ChangePosition, Pool, SlotDates, SlotMark } from "./slot-mark.js";
 
@@ -24,8 +24,11 @@ export interface Restore {
   readonly time: number;
   /** The ids of the clusters that this one was restored from, directly or through earlier restores. */
   readonly predecessors: readonly string[];
+  /** Set from a restore until its pause has ended for all sequences. */
+  readonly pause?: RestorePause | undefined;
   /**
-   * One for each restore that had a safety distance or lost counters, newest first. `folio end-skipping` empties it.
+   * Below level 18: one for each restore that had a safety distance or lost counters, newest first. All sequences are
+   * paused until `folio end-skipping` empties it.
    */
   readonly skips: readonly RestoreSkip[];
   /**
@@ -33,6 +36,28 @@ export interface Restore {
    * numbers up to there. Newest restore first. Empty before level 10.
    */
   readonly ends: readonly HistoryEnd[];
+}
+
+export interface RestorePause {
+  /** The safety distance, in slots. It follows the numbers that are imported during the pause. */
+  readonly distance: number;
+  /** Whether a sequence has resumed on its own. */
+  readonly hasResumed: boolean;
+}
+
+/** A paused sequence. Its extent says how far its deferred skips go. */
+export interface SequencePause extends Extent {
+  /** The most numbers that one of its counters would skip. */
+  readonly gap: number;
+}
+
+/** The rows of bounds/pause.ts and bounds/deferred-skips.ts. Use those files, which know when a row is outdated. */
+export interface PauseRows {
+  of(prefix: string): SequencePause | undefined;
+  put(prefix: string, pause: SequencePause | undefined): void;
+  /** The skip of a series that doesn't exist yet. `newSeries` moves it into the series. */
+  deferredSkip(series: SeriesRef): DeferredSkip | undefined;
+  putDeferredSkip(series: SeriesRef, skip: DeferredSkip): void;
 }
 
 /** The last entry of a cluster's log that a restore knew about. */
@@ -178,6 +203,7 @@ export interface SequenceState {
   /** undefined if the cluster was never restored. */
   restore(): Restore | undefined;
   putRestore(restore: Restore): void;
+  readonly pauses: PauseRows;
   /**
    * Can return a leftover from an earlier restore or a deleted sequence. Use bounds/since-restore.ts, which ignores
    * those.

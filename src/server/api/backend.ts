@@ -25,8 +25,6 @@ export interface QueryResult<Answer> {
   /** How many committed entries this node knows of but hasn't applied. */
   readonly lag: number;
   readonly clusterHealthy: boolean;
-  /** The node would reject a draw that the answer predicts, because the cluster is skipping. */
-  readonly areDrawsPaused?: boolean;
 }
 
 export interface MemberView {
@@ -103,10 +101,8 @@ export interface ClusterView {
   readonly lastBackup: LastBackup | undefined;
   /** Absent if this node has no BACKUP_TO. */
   readonly archive?: ArchiveView | undefined;
-  /** Present while new series skip the safety distance of a restore. */
-  readonly skipping?: { readonly time: number; readonly distance: number } | undefined;
-  /** Whether this node rejects draws because the cluster is skipping. It is still ready and healthy. */
-  readonly areDrawsPaused?: boolean;
+  /** Present from a restore until all sequences have resumed. The node is still ready and healthy. */
+  readonly pause?: { readonly time: number; readonly distance: number } | undefined;
   readonly isRestoredFromArchive?: boolean;
   readonly ignoredSettings?: readonly IgnoredSetting[] | undefined;
 }

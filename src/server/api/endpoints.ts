@@ -17,8 +17,8 @@ import {
   TRANSFER_LEADERSHIP,
   TRUST_MEMBER,
 } from "./cluster/members.js";
+import { END_SKIPPING, GET_INCOMPLETENESS, GET_SKIPPING, LIST_PAUSED, RESUME_SEQUENCE } from "./cluster/pause.js";
 import { CHANGE_SETTINGS } from "./cluster/settings.js";
-import { END_SKIPPING, GET_SKIPPING } from "./cluster/skipping.js";
 import { GET_CLUSTER } from "./cluster/status.js";
 import type { demoEndpoints } from "./demo/routes.js";
 import type { Fields } from "./endpoint/endpoint.js";
@@ -102,6 +102,9 @@ export const ENDPOINTS = [
   CHANGE_SETTINGS,
   GET_SKIPPING,
   END_SKIPPING,
+  LIST_PAUSED,
+  GET_INCOMPLETENESS,
+  RESUME_SEQUENCE,
   NOTE_BACKUP,
   ADD_MEMBER,
   PROMOTE_MEMBER,

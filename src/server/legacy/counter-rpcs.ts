@@ -19,6 +19,7 @@ import {
   reasonField,
   settingFields,
 } from "../api/schema/fields.js";
+import { nextDraw } from "../api/schema/next-refusal.js";
 import { authorProperties, olderAuthorProperties } from "../api/schema/requests.js";
 import { configure, configureCommand, findDefinition, notCreated } from "../api/sequences/configure.js";
 import { resetCounter } from "../api/sequences/reset.js";
@@ -100,7 +101,7 @@ async function getStatus(request: Fields<typeof sequence>, { backend }: Endpoint
   const { status, reading } = await queryStatus(backend, request);
   return {
     currentCounter: BigInt(status.currentCounter),
-    nextCounter: BigInt(status.nextCounter ?? 0),
+    nextCounter: BigInt(nextDraw(status).nextCounter ?? 0),
     prefix: status.definition.prefix,
     // The first version had a Redis, a queue and a database. The replicated log replaces all three.
     redisHealthy: reading.clusterHealthy,

@@ -22,7 +22,7 @@ const SEEDING = "The cluster is still creating its initial sequences.";
 const DISK_FULL = "The node's disk is almost full. The node will stop if a write fails.";
 
 /** The cluster-wide values in the state. */
-type ClusterFacts = Pick<ClusterView, "timeZone" | "lastBackup" | "skipping" | "isRestoredFromArchive">;
+type ClusterFacts = Pick<ClusterView, "timeZone" | "lastBackup" | "pause" | "isRestoredFromArchive">;
 
 /** The API's view of a node: the sequence machine's typed commands and queries, over the replica. */
 export class NodeBackend implements Backend {
@@ -244,8 +244,7 @@ export class NodeBackend implements Backend {
     const answer = await this.#queries.run(query, fields, Math.max(this.#wall(), appliedTime), level, pause);
     const { leader, commitIndex, executesCommands: clusterHealthy } = this.#viewAfter(appliedIndex);
     const lag = Math.max(0, commitIndex - appliedIndex);
-    const areDrawsPaused = this.#drawPause.isPaused;
-    return { answer, servedBy: this.#nodeId, leaderId: leader, appliedIndex, lag, clusterHealthy, areDrawsPaused };
+    return { answer, servedBy: this.#nodeId, leaderId: leader, appliedIndex, lag, clusterHealthy };
   }
 
   /** The reads that finish together share a view of the replica, which costs as much as looking up a number. */
@@ -306,8 +305,7 @@ export class NodeBackend implements Backend {
       timeZone: this.#clusterFacts.timeZone,
       lastBackup: this.#clusterFacts.lastBackup,
       archive: this.#archive?.(),
-      skipping: this.#clusterFacts.skipping,
-      areDrawsPaused: this.#drawPause.isPaused,
+      pause: this.#clusterFacts.pause,
       isRestoredFromArchive: this.#clusterFacts.isRestoredFromArchive === true,
       // Report these only when ready. A node that hasn't caught up may compare its variables with outdated settings.
       ignoredSettings: view.ready ? this.#ignoredSettings?.() : undefined,

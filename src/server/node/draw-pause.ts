@@ -9,11 +9,11 @@ import type { Backend } from "../api/backend.js";
 import { commandFailure } from "./replica-calls.js";
 
 type PausedReplica = Pick<Replica, "isStarting" | "read" | "view">;
-type PausedMachine = Pick<SequenceMachine, "isSkipping" | "takesNumbers">;
+type PausedMachine = Pick<SequenceMachine, "isPaused" | "takesNumbers">;
 
 /**
- * The node proposes no command that takes numbers while the cluster is skipping. Apply knows nothing of this, because
- * the logs of earlier releases have such commands.
+ * The node proposes no command that takes numbers from a sequence that a restore has paused. Apply knows nothing of
+ * this, because the logs of earlier releases have such commands.
  */
 export class DrawPause {
   readonly #replica: PausedReplica;
@@ -24,25 +24,20 @@ export class DrawPause {
     this.#machine = machine;
   }
 
-  /** Whether draws are paused, according to this node's state. */
-  get isPaused(): boolean {
-    return this.#machine.isSkipping;
-  }
-
   /**
    * Whether the command may be proposed at once. Otherwise it goes through `proposeUnlessPaused`.
    *
-   * Only an offline restore or recovery starts the skipping, before any running node has registered its session. So a
+   * Only an offline restore or recovery starts a pause, before any running node has registered its session. So a
    * node that has a session has seen the start, and draws in a healthy cluster need no round trip to find out.
    */
-  letsPass({ kind }: Command): boolean {
-    if (!this.#machine.isSkipping && !this.#replica.isStarting) return true;
-    return kind !== "draw" && kind !== "reserve" && kind !== "confirm";
+  letsPass(command: Command): boolean {
+    if (command.kind !== "draw" && command.kind !== "reserve" && command.kind !== "confirm") return true;
+    return !this.#replica.isStarting && !this.#machine.isPaused(command.prefix);
   }
 
   /**
-   * Catches up, and then decides. An empty node may be about to learn of a restore, and a follower that is still
-   * skipping may be about to learn that the skipping has ended.
+   * Catches up, and then decides. An empty node may be about to learn of a restore, and a follower may be about
+   * to learn that the sequence has resumed.
    * @param propose gets what is left of the deadline
    * @throws OperatingFailure NOT_EXECUTED if draws are paused, or the node couldn't catch up in time
    */
@@ -57,7 +52,8 @@ export class DrawPause {
     } catch (error) {
       throw commandFailure(this.#replica, error);
     }
-    if (this.isPaused && this.#machine.takesNumbers(command)) throw new DrawsPaused();
+    const isPaused = "prefix" in command && this.#machine.isPaused(command.prefix);
+    if (isPaused && this.#machine.takesNumbers(command)) throw new DrawsPaused();
     return propose(Math.max(1, endsAt - performance.now()));
   }
 }
@@ -68,10 +64,11 @@ const LOG_CHECK_MS = 1000;
 export async function logPause(backend: Pick<Backend, "cluster">, logger: Logger, signal: AbortSignal): Promise<void> {
   let wasPaused = false;
   while (!signal.aborted) {
-    const { ready, areDrawsPaused = false } = backend.cluster();
+    const { ready, pause } = backend.cluster();
+    const areDrawsPaused = pause !== undefined;
     if (ready && areDrawsPaused !== wasPaused) {
       if (areDrawsPaused) logger.warn(`${DRAWS_PAUSED} The steps are in ${RESTORE_STEPS}`);
-      else logger.info("The skipping has ended, and draws have resumed.");
+      else logger.info("The pause has ended, and draws have resumed.");
       wasPaused = areDrawsPaused;
     }
     await wait(LOG_CHECK_MS, undefined, { ref: false, signal }).catch(() => undefined);

@@ -64,6 +64,7 @@ const versionOne: FastifyPluginAsyncTypebox<{ server: RestOptions }> = async (ap
       { serves_demos: options.demo !== undefined },
       ...(options.plugins ?? []).map((one) => one.features),
     ),
+    pluginSequences: (options.plugins ?? []).flatMap(({ sequences = [] }) => sequences),
   };
   const demos = options.demo
     ? demoEndpoints(options.demo, () => options.tls?.certificates.current.ca || undefined)

@@ -60,8 +60,7 @@ function describeCluster({
   end,
   clusterTime,
   series,
-  safetyDistance,
-  firstUseDistance,
+  isPaused,
   revoked,
   lastCursor,
   shopWarning,
@@ -76,7 +75,7 @@ function describeCluster({
     ...(lastCursor === undefined ? {} : { last_event: lastCursor }),
     series: series.map(describeSeries),
     revoked_keys: revoked,
-    reminder: reminder(safetyDistance, firstUseDistance),
+    reminder: reminder(isPaused),
     ...(shopWarning !== undefined && { shop_warning: shopWarning }),
   };
 }
@@ -96,20 +95,16 @@ function describeSeries({ prefix, period, scopeKey, isKnown, outcome }: SkippedS
   }
 }
 
-/**
- * What the operator must do before clients draw again.
- * @param firstUseDistance what new counters skip; undefined if the cluster isn't skipping
- */
-function reminder(safetyDistance: number, firstUseDistance: number | undefined): string {
+/** What the operator must do before clients draw again. */
+function reminder(isPaused: boolean): string {
   const steps = `The steps are in ${RESTORE_STEPS}, or for a program that embeds Folio in docs/embedding.md#restore-an-embedded-node.`;
-  if (firstUseDistance !== undefined) {
+  if (isPaused) {
     return (
       `Draws are paused, because no client may draw until ${RESTORE_RULE}. ` +
-      `Run \`folio finish-restore <file>...\` with each application's list: it imports the lost numbers and ends the pause. ${steps}`
+      `Run \`folio finish-restore <file>...\` with each application's list: it imports the lost numbers, and resumes each sequence whose lists agree. ${steps}`
     );
   }
-  const unpaused = `No skipping was started, so nothing will pause. So that no number repeats, let no client draw until ${RESTORE_RULE}. ${steps}`;
-  if (safetyDistance > 0) return unpaused;
+  const unpaused = `Nothing is paused. So that no number repeats, let no client draw until ${RESTORE_RULE}. ${steps}`;
   return `${unpaused} The pause, like the import, needs a safety distance of at least 1: if any numbers were lost, run this command again with a larger --safety-distance (and --replace, for a restore) before you start the node.`;
 }
 

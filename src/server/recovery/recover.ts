@@ -121,8 +121,8 @@ function describeSurvey({ nodeId, kind, configuration, term, logEnd, applied, ne
 function describeResumption(interrupted: RecoveryPlan, safetyDistance: number): string {
   const slots = Math.max(safetyDistance, interrupted.safetyDistance);
   return (
-    `resuming an interrupted run: numbers drawn since ${instantText(interrupted.knownUntil)} may be missing from this node's data, and every series ` +
-    `skips ${slots} numbers, the larger of that run's safety distance (${interrupted.safetyDistance}) and this run's (${safetyDistance})`
+    `resuming an interrupted run: numbers drawn since ${instantText(interrupted.knownUntil)} may be missing from this node's data, and the safety ` +
+    `distance is ${slots}, the larger of that run's (${interrupted.safetyDistance}) and this run's (${safetyDistance})`
   );
 }
 

@@ -105,12 +105,12 @@ async function findNode(ports: RecoveryPorts, request: RestoreRequest) {
 
 /**
  * Describes the source by restoring it into a temporary folder. For a backup file, verifying its checksums is enough,
- * unless a distance must be proposed or other folders compared.
+ * unless a distance must be proposed, other folders compared, or its level held.
  */
 async function describeSource(ports: RecoveryPorts, source: Source, request: RestoreRequest) {
   const verified = await source.verify();
   const compared = await comparedFolders(ports, request);
-  if (verified !== undefined && request.safetyDistance !== "auto" && compared.length === 0) {
+  if (verified !== undefined && request.safetyDistance !== "auto" && compared.length === 0 && !ports.holdsLevel) {
     return { facts: verified, advice: [], warnings: [], obstacle: undefined };
   }
   const { safetyDistance = "auto" } = request;
@@ -143,7 +143,7 @@ function distanceAdvice({ proposal, obstacle, knownUntil }: RestoreReport): read
   const when = instantText(knownUntil);
   const stopped = `If all nodes stopped at ${when}, --safety-distance ${ifStopped} is enough. Any draws after that time would then repeat.`;
   return [
-    `--safety-distance auto skips ${distance} numbers in every series, which is enough if the cluster has kept drawing until now.`,
+    `--safety-distance auto is ${distance} numbers, which is enough if the cluster has kept drawing until now. Each counter skips them at its next draw, unless you declare its lists complete.`,
     ...(ifStopped < distance ? [stopped] : []),
   ];
 }
@@ -265,7 +265,7 @@ function repeatWarning({ backup, knownUntil, safetyDistance }: RestoreReport, is
   const stale = isStale ? " The backup may be stale: its node could not confirm that it was up to date." : "";
   const missing =
     safetyDistance > 0
-      ? `and will be issued again if there were more than ${safetyDistance}`
+      ? `and will be issued again if your lists lack more than ${safetyDistance} of them`
       : "and will be issued again, because --safety-distance is 0";
   // Use the newest entry's time, not the backup's: a node that was cut off also lacks draws from before its backup.
   return (

@@ -39,6 +39,7 @@ export function shopRoutes(parts: ShopDependencies): PluginRoutes {
       users_elsewhere: parts.directory !== undefined,
       ...(parts.currency && { orders_currency: parts.currency }),
     },
+    sequences: [parts.orders.invoicePrefix],
     register: (scope, { logger, crash }) => register(scope, { ...parts, logger, crash }),
   };
 }

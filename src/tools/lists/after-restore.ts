@@ -9,7 +9,7 @@ import type { Tally } from "./tally.js";
  * Detects that a restore may have lost a granted range. Suppose that 501 to 600 was added and used after the backup.
  * The list's 501 then exceeds the restored maximum, and looks like another sequence's number. If the user ignored that
  * row and added the range again later, Folio would issue 501 a second time.
- * @returns the advice; undefined unless the list has numbers above the maximum and the cluster is still skipping
+ * @returns the advice; undefined unless the list has numbers above the maximum and the cluster is still paused
  */
 export async function findLostRange(client: Api, prefix: string, tally: Tally): Promise<string | undefined> {
   if (tally.countOf("rows", "beyond_maximum") === 0) return undefined;

@@ -1,5 +1,5 @@
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
-import { skipAhead } from "../../../src/sequence/machine/restore/safety-distance.js";
+import { pauseSequences } from "../../../src/sequence/machine/restore/pause-sequences.js";
 import { tryDefinitions } from "../../../src/sequence/public/queries.js";
 import type { OfflineNode } from "../../../src/server/recovery/rebuild/offline-node.js";
 import { configure, draw, NOBODY, NOWHERE, NumberingWorld, reset } from "../world.js";
@@ -58,7 +58,12 @@ export class ChangingSequence {
       run: async (commands) => world.entry(commands).results,
     };
     const window = { from: world.time, to: world.time, now: world.time };
-    await skipAhead(node as OfflineNode, world.state, { distance, provenance: NOBODY, reason: "restored", window });
+    await pauseSequences(node as OfflineNode, world.state, {
+      distance,
+      provenance: NOBODY,
+      reason: "restored",
+      window,
+    });
   }
 
   endSkipping(): void {

@@ -1,7 +1,7 @@
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { Command, CommandResult, Configure } from "../../../src/sequence/command.js";
+import { pauseSequences } from "../../../src/sequence/machine/restore/pause-sequences.js";
 import { beyond, readReaches } from "../../../src/sequence/machine/restore/reaches.js";
-import { skipAhead } from "../../../src/sequence/machine/restore/safety-distance.js";
 import { tryDefinitions } from "../../../src/sequence/public/queries.js";
 import { readReachesAfter } from "../../../src/server/recovery/rebuild/issued.js";
 import type { OfflineNode } from "../../../src/server/recovery/rebuild/offline-node.js";
@@ -231,7 +231,7 @@ export class LifeRun {
     };
     const provenance = { ...NOBODY, principal: "recovery" };
     const window = { from: Math.min(backup.world.time, time), to: time, now: time - world.aheadMs };
-    await skipAhead(node as OfflineNode, world.state, { distance, known, provenance, reason: "restored", window });
+    await pauseSequences(node as OfflineNode, world.state, { distance, known, provenance, reason: "restored", window });
     this.#backup = undefined;
     await backup.world.state.close();
   }

@@ -200,8 +200,9 @@ class PlainCalls:
         return self._run(calls.change("GiveUpImport", wire.GiveUpImportRequest(), fields, records.given_up_import_of))
 
     def end_skipping(self, *, reason: str, **given: Unpack[options.EndSkippingOptions]) -> records.EndedSkipping:
-        """Turns off a restore's safety distance (administrators). Import every application's numbers first: a series
-        that is missing from those lists can then repeat numbers.
+        """Ends a restore's pause (administrators). Each counter then skips the safety distance at its next draw.
+        Import every application's numbers first: a site or tenant that began after the backup repeats those that
+        you leave out.
         """
         fields: dict[str, object] = {"reason": reason, **given}
         return self._run(calls.change("EndSkipping", wire.EndSkippingRequest(), fields, records.ended_skipping_of))
@@ -413,8 +414,9 @@ class AsyncPlainCalls:
         return await self._run(calls.change("GiveUpImport", wire.GiveUpImportRequest(), fields, records.given_up_import_of))
 
     async def end_skipping(self, *, reason: str, **given: Unpack[options.EndSkippingOptions]) -> records.EndedSkipping:
-        """Turns off a restore's safety distance (administrators). Import every application's numbers first: a series
-        that is missing from those lists can then repeat numbers.
+        """Ends a restore's pause (administrators). Each counter then skips the safety distance at its next draw.
+        Import every application's numbers first: a site or tenant that began after the backup repeats those that
+        you leave out.
         """
         fields: dict[str, object] = {"reason": reason, **given}
         return await self._run(calls.change("EndSkipping", wire.EndSkippingRequest(), fields, records.ended_skipping_of))

@@ -828,10 +828,10 @@ def unskipped_counter_of(message: wire.UnskippedCounter) -> UnskippedCounter:
 @dataclass(frozen=True)
 class EndedSkipping:
     message: str
-    #: False if no safety distance was in effect.
+    #: False if nothing was paused.
     was_skipping: bool
-    #: The counters that have neither skipped nor had an import since the restore. They can repeat lost numbers, unless
-    #: you import those before their next draw.
+    #: After a restore by 0.24.0 or earlier, the counters that have neither skipped nor had an import since. They can
+    #: repeat lost numbers, unless you import those before their next draw.
     counters: tuple[UnskippedCounter, ...]
     #: There may be more such counters.
     more: bool

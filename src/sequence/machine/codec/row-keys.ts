@@ -7,8 +7,8 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
 
 /**
  * The keys of the domain's rows, in printable ASCII. "/" separates the parts, and no escaped part contains it. Numbers
- * have a fixed width where their order matters. In m1/b, m1/d, m1/v and m1/x, a prefix with a tenant starts with "~".
- * "m1" stands for machine 1. Ranges rely on ASCII order: "0" follows "/", so "x/" up to "x0" covers all keys under x,
+ * have a fixed width where their order matters. In m1/b, m1/d, m1/v, m1/x and m1/paused, a prefix with a tenant starts
+ * with "~". "m1" stands for machine 1. Ranges rely on ASCII order: "0" follows "/", so "x/" up to "x0" covers all keys under x,
  * and a key plus "!" sorts right after that key.
  *
  * | key | row |
@@ -26,6 +26,8 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
  * | m1/listed/prefix/period/scope | StoredListEnd of a series that doesn't exist yet |
  * | m1/unfinished/prefix/period/scope | StoredUnfinished: the series has a list's end, or had one when its sequence was deleted |
  * | m1/since/prefix/period/scope | StoredSinceRestore |
+ * | m1/paused/prefix | StoredPause |
+ * | m1/deferred/prefix/period/scope | StoredDeferredSkip of a series that doesn't exist yet |
  * | m1/left/prefix/period/scope/epoch/first/last/document | empty: these numbers were imported without their listed document |
  * | m1/z/prefix/period/scope/epoch | StoredSeries of an epoch that ended when the counter restarted in a new format |
  * | m1/formats, m1/y/offset | StoredFormatChanges, and a ring of the newest StoredFormats |
@@ -63,7 +65,7 @@ const PART_LENGTH_MAX = 120;
 const WIDTH = 16;
 
 /** The journal, and those of the tables that queries read which apply writes straight to the store. */
-const UNCACHED = /^(?:j|m1\/(?:a|d|g|i|j|m|n|u|w|x|listed|notes|unfinished))\//;
+const UNCACHED = /^(?:j|m1\/(?:a|d|g|i|j|m|n|u|w|x|listed|notes|unfinished|paused|deferred))\//;
 
 /**
  * The part of the machine that may hold changes to a key's table in memory. A table that isn't listed counts as cached,
@@ -145,7 +147,7 @@ export function formerRange(pattern: string | undefined): RowRange {
 
 /** The prefix in the key of a definition, a deleted sequence or a chain head. */
 export function prefixOfKey(key: string): string {
-  return key.slice("m1/d/".length).replace("~", "");
+  return key.slice(key.lastIndexOf("/") + 1).replace("~", "");
 }
 
 export function seriesKey(series: SeriesRef): string {
@@ -160,6 +162,19 @@ export function sinceRestoreKey(series: SeriesRef): string {
   return `m1/since/${seriesPath(series)}`;
 }
 
+export function deferredSkipKey(series: SeriesRef): string {
+  return `m1/deferred/${seriesPath(series)}`;
+}
+
+export function pauseKey(prefix: string): string {
+  return `m1/paused/${sortKey(prefix)}`;
+}
+
+/** The paused sequences after the given one, in the order of `sortKey`. */
+export function pauseRange(after: string): RowRange {
+  return { gte: `${pauseKey(after)}!`, lt: "m1/paused0" };
+}
+
 export function unfinishedKey(series: SeriesRef): string {
   return `m1/unfinished/${seriesPath(series)}`;
 }
@@ -167,7 +182,8 @@ export function unfinishedKey(series: SeriesRef): string {
 /** The tables whose keys go on with `prefix/period/scope/epoch`. */
 type EpochTable = "left" | "z" | "g" | "i" | "m" | "f" | "j" | "e" | "p" | "u" | "q";
 /** The tables whose keys go on with `prefix/`. */
-type SequenceTable = EpochTable | "s" | "listed" | "unfinished" | "since" | "r" | "resets" | "a" | "n" | "w";
+type SequenceTable =
+  EpochTable | "s" | "listed" | "unfinished" | "since" | "deferred" | "r" | "resets" | "a" | "n" | "w";
 
 /** The rows of one sequence in a table, or those of all. */
 export function sequenceRange(table: SequenceTable, prefix: string | undefined): RowRange {

@@ -101,6 +101,7 @@ export function decodeLedger(prefix: string, bytes: Uint8Array): Ledger {
     lastUse: lastUse?.floor && { ...lastUse, floor: lastUse.floor },
     unskipped: stored.unskipped,
     atRestore: stored.atRestore,
+    completeIndex: stored.completeIndex,
   };
 }
 
@@ -142,6 +143,7 @@ export function encodeSeries(series: Series, writer?: BinaryWriter): Uint8Array 
     listEnd: series.listEnd,
     loweredVersion: series.loweredVersion,
     resetBeforeSkip: series.resetBeforeSkip,
+    deferredSkip: series.deferredSkip,
     // The stored schema keeps older names for these three fields.
     segment: series.run,
     sealedSegments: series.sealedRuns,
@@ -186,6 +188,7 @@ function toSeries(key: SeriesRef, stored: StoredSeries): Series {
     listEnd: stored.listEnd,
     loweredVersion: stored.loweredVersion,
     resetBeforeSkip: stored.resetBeforeSkip,
+    deferredSkip: stored.deferredSkip,
   };
 }
 

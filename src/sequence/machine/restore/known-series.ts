@@ -1,12 +1,16 @@
+import { invariant } from "../../../lib/assert.js";
 import { eachRow, type StateStore } from "../../../raft/machine.js";
+import { locate } from "../../bounds/bounds.js";
 import { civilFromDays, daysFromCivil } from "../../definition/civil-date.js";
 import type { Definition } from "../../definition/definition.js";
-import { periodOf } from "../../definition/period.js";
+import { dayOfPeriod, periodOf } from "../../definition/period.js";
 import { localDate } from "../../definition/time-zone.js";
 import { reaches } from "../../draws/select-series.js";
 import type { SeriesRef } from "../../state/series.js";
+import { scopeValuesOf } from "../../state/series-identity.js";
 import { definitionRange, seriesRange } from "../codec/row-keys.js";
 import { decodeDefinition, seriesOfRow } from "../codec/rows.js";
+import type { SequenceTables } from "../tables/tables.js";
 
 /** A series that may have been drawn from since the surviving state. */
 export interface CandidateSeries extends SeriesRef {
@@ -71,6 +75,19 @@ export async function candidateSeries(
     }
   }
   return candidates;
+}
+
+/** Where a draw in a reachable series would continue. */
+export function drawPosition(tables: SequenceTables, { prefix, period, scopeKey }: SeriesRef, time: number) {
+  const sequence = tables.sequence(prefix);
+  invariant(sequence !== undefined, "a sequence that has a definition must also exist in the state");
+  const { definition } = sequence;
+  const date = period === "" ? localDate(time, definition.zoneTransitions) : dayOfPeriod(period, definition);
+  const scope = scopeValuesOf(definition.scope, scopeKey);
+  invariant(date !== undefined && scope !== undefined, "a series that accepts draws must have a date and a scope");
+  // Each stored spelling of a site is a candidate itself, so there is no need to look the others up.
+  const lookup = { place: { date, period, scopeKey }, scope, given: undefined };
+  return { definition, scope, position: locate("draw", tables, sequence, lookup, time) };
 }
 
 /** The periods that contain today or a day of the window, in the definition's time zone. */

@@ -1,8 +1,9 @@
 import { eachRow, type JournalEntry, type StateStore } from "../../../raft/machine.js";
+import type { Definition } from "../../definition/definition.js";
 import type { NumberFormat } from "../../definition/definition-template.js";
 import { isSameFormat } from "../../definition/overlap-index.js";
-import type { GrantedRanges } from "../../definition/ranges.js";
-import type { SeriesRef } from "../../state/series.js";
+import { lastIssued } from "../../slots/fills.js";
+import { NO_FLOOR, type SeriesRef } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { ALL_SERIES } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
@@ -13,10 +14,12 @@ import { newestFirst, type Use, usesOf } from "./journal-uses.js";
 export interface Reach extends SeriesRef {
   /** The highest counter that was or may have been issued. */
   readonly highest: number;
-  /** How many slots that is from the sequence's start. */
+  /** The highest counter that a draw or an import really issued; NO_FLOOR if none did. */
+  readonly issued: number;
+  /** The sequence's definition in that state; undefined if it was deleted. */
+  readonly definition: Definition | undefined;
+  /** How many slots `highest` is from the sequence's start. */
   readonly slots: number;
-  /** The sequence's ranges in that state, if it has any. The restored definition may lack some. */
-  readonly ranges?: GrantedRanges;
   /**
    * Whether the series drew, confirmed or imported after the restore point. That can be true even if `highest` hasn't
    * moved, when it used numbers that were released or reserved at that point.
@@ -47,27 +50,34 @@ export async function readReaches(
 ): Promise<readonly Reach[]> {
   const machine = new SequenceMachine(state);
   const reaches = new Map<string, Reach>();
-  // Raises a series' reach to at least `counter`.
-  const note = (name: SeriesRef, counter: number, isDraw: boolean, format?: NumberFormat) => {
+  // Raises a series' reach to at least `counter`. Without a `use`, that comes from the series' row.
+  const note = (name: SeriesRef, counter: number, issued: number, use?: Use) => {
     const { prefix, period, scopeKey } = name;
-    const { start = 1, step = 1, ranges = [] } = machine.tables.sequence(prefix)?.definition ?? {};
+    const definition = machine.tables.sequence(prefix)?.definition;
+    const { start = 1, step = 1 } = definition ?? {};
     const before = reaches.get(counterId(name));
     const highest = Math.max(counter, before?.highest ?? counter);
-    const slots = Math.max(1, Math.ceil((highest - start) / step) + 1);
-    const formats = addFormat(before?.formats ?? [], format, counter);
-    const hasDrawn = isDraw || before?.hasDrawn === true;
-    const granted = ranges.length > 0 && { ranges };
-    reaches.set(counterId(name), { prefix, period, scopeKey, highest, slots, hasDrawn, formats, ...granted });
+    reaches.set(counterId(name), {
+      prefix,
+      period,
+      scopeKey,
+      highest,
+      issued: Math.max(issued, before?.issued ?? issued),
+      definition,
+      slots: Math.max(1, Math.ceil((highest - start) / step) + 1),
+      hasDrawn: (use !== undefined && use.kind !== "reset") || before?.hasDrawn === true,
+      formats: addFormat(before?.formats ?? [], use && usedFormat(use), counter),
+    });
   };
   for await (const row of eachRow(state, ALL_SERIES)) {
     const series = seriesOfRow(row);
     const last = Math.max(series.guard, series.listEnd?.counter ?? series.guard);
-    if (last >= 0) note(series, last, false);
+    if (last >= 0) note(series, last, lastIssued(machine.tables, series));
   }
   for (const entry of newestFirst(state, journal?.last ?? 0)) {
     if (journal === undefined || journal.isRestored(entry)) break;
     for (const use of usesOf(machine, entry)) {
-      for (const last of lastCounters(use)) note(seriesOf(use), last, use.kind !== "reset", usedFormat(use));
+      for (const last of lastCounters(use)) note(seriesOf(use), last, use.kind === "reset" ? NO_FLOOR : last, use);
     }
   }
   return [...reaches.values()];
@@ -88,6 +98,8 @@ export function mergeReaches(reaches: readonly Reach[]): readonly Reach[] {
     merged.set(counterId(reach), {
       ...reach,
       highest: Math.max(reach.highest, other.highest),
+      issued: Math.max(reach.issued, other.issued),
+      definition: (reach.highest >= other.highest ? reach : other).definition,
       slots: Math.max(reach.slots, other.slots),
       hasDrawn: reach.hasDrawn || other.hasDrawn,
       formats: [...new Set([...reach.formats, ...other.formats])],
@@ -96,8 +108,8 @@ export function mergeReaches(reaches: readonly Reach[]): readonly Reach[] {
   return [...merged.values()];
 }
 
-export function byPrefix(all: readonly Reach[]): ReadonlyMap<string, readonly Reach[]> {
-  const groups = new Map<string, Reach[]>();
+export function byPrefix<Item extends SeriesRef>(all: readonly Item[]): ReadonlyMap<string, readonly Item[]> {
+  const groups = new Map<string, Item[]>();
   for (const reach of all) {
     const group = groups.get(reach.prefix) ?? [];
     group.push(reach);

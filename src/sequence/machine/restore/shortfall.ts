@@ -42,8 +42,10 @@ function distanceAfter(
   definition: Definition | undefined,
   now: number,
 ): number {
-  const { ranges, highest, slots } = reach;
-  if (ranges === undefined) return from === undefined ? slots : Math.ceil((highest - from) / (definition?.step ?? 1));
+  const { highest, slots } = reach;
+  // The restored definition may lack some of the replaced data's ranges.
+  const { ranges = [] } = reach.definition ?? {};
+  if (ranges.length === 0) return from === undefined ? slots : Math.ceil((highest - from) / (definition?.step ?? 1));
   const today = todayOf(definition ?? { zoneTransitions: [] }, now);
   return countUsable(ranges, (from ?? -1) + 1, today) - countUsable(ranges, highest + 1, today);
 }

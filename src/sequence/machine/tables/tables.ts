@@ -95,6 +95,7 @@ import {
   encodeSeries,
 } from "../codec/rows.js";
 import { LaneTable } from "./lanes.js";
+import { PauseTable } from "./pauses.js";
 import { RecentSlots } from "./recent-slots.js";
 import { SEQUENCES_KEPT, SequenceCache, type StoredSequence } from "./sequence-cache.js";
 import { DateTable, FillTable, SeriesTable } from "./series.js";
@@ -127,6 +128,7 @@ export class SequenceTables implements SequenceState {
   readonly lanes: LaneTable;
   readonly fills: FillTable;
   readonly dates: DateTable;
+  readonly pauses: PauseTable;
   readonly recentSlots = new RecentSlots();
   /**
    * By prefix: what the search for unfinished imports has found out. Storing a list end drops the sequence's entry, so
@@ -159,6 +161,7 @@ export class SequenceTables implements SequenceState {
     this.#state = state;
     this.#listener = listener;
     this.dates = new DateTable(state);
+    this.pauses = new PauseTable(state, (prefix) => this.formerSequence(prefix)?.version ?? 0);
     this.fills = new FillTable(state, this.#writer);
     this.#sequences = new SequenceCache(sequencesKept, {
       load: (prefix) => this.#loadSequence(prefix),
@@ -369,6 +372,7 @@ export class SequenceTables implements SequenceState {
     const series = newSeries(prefix, period, scopeKey, former === undefined ? 0 : former.epoch + 1);
     series.listEnd = this.listEnd(series);
     if (this.storedListEnd(series) !== undefined) this.#state.delete(listEndKey(series));
+    if (this.#restore !== undefined) series.deferredSkip = this.pauses.takeDeferredSkip(series);
     return series;
   }
 
@@ -517,7 +521,7 @@ export class SequenceTables implements SequenceState {
     this.#restore = restore;
     const skips = restore.skips.map((skip) => ({ ...skip, lost: [...skip.lost] }));
     const stored = { ...restore, predecessors: [...restore.predecessors], skips, ends: [...restore.ends] };
-    this.#state.put(RESTORE_KEY, StoredRestore.encode(stored).finish());
+    this.#state.put(RESTORE_KEY, StoredRestore.encode({ ...stored, pause: restore.pause }).finish());
   }
 
   sinceRestore(series: SeriesRef): SinceRestore | undefined {

@@ -7,6 +7,7 @@ import type { ArchiveView, ClusterView, MemberView, SecurityWarning } from "../b
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { isOfTenants } from "../endpoint/restricted-keys.js";
 import { instant, nullable, nullableInteger } from "../schema/responses.js";
+import { PAUSED_SHOWN_MAX, pausedSequences } from "./pause.js";
 
 const link = Type.Object({
   id: Type.Integer({ description: "The node at the other end" }),
@@ -121,17 +122,25 @@ const response = Type.Object({
       { restored_at: instant, distance: Type.Integer() },
       {
         description:
-          "The safety distance in effect after a restore: each counter skips it once to avoid duplicates. Absent if " +
-          "there is none",
+          "The last restore and its safety distance, until its pause has ended for all sequences. Absent otherwise",
       },
     ),
   ),
   draws_paused: Type.Optional(
     Type.Boolean({
       description:
-        "Whether this node rejects draws until the skipping after a restore has ended. This doesn't " +
-        "affect healthy, ready or refusal",
+        "Whether a restore has paused the draws of any sequence. This doesn't affect healthy, ready or refusal",
     }),
+  ),
+  paused_sequences: Type.Optional(
+    Type.Object(
+      { prefixes: Type.Array(Type.String()), more: Type.Boolean({ description: "There may be others" }) },
+      {
+        description:
+          `The first ${PAUSED_SHOWN_MAX} paused sequences that the caller may read. Sequences that don't exist yet are paused too. ` +
+          "Absent if draws aren't paused, or if all sequences resume together, after a restore by 0.24.0 or earlier",
+      },
+    ),
   ),
   restored_from_archive: Type.Optional(
     Type.Boolean({ description: "Present if the last restore or recovery read an archive" }),
@@ -264,10 +273,9 @@ export const GET_CLUSTER = defineEndpoint({
       time_zone: view.timeZone,
       last_backup: backupJson(view.lastBackup),
       ...(isOwner && view.archive && { archive: archiveJson(view.archive) }),
-      ...(view.skipping && {
-        skipping: { restored_at: instantText(view.skipping.time), distance: view.skipping.distance },
-      }),
-      draws_paused: view.areDrawsPaused === true,
+      ...(view.pause && { skipping: { restored_at: instantText(view.pause.time), distance: view.pause.distance } }),
+      draws_paused: view.pause !== undefined,
+      ...(view.pause && (await pausedSequences(backend, caller))),
       ...(isOwner && view.isRestoredFromArchive === true && { restored_from_archive: true }),
       ...(isOwner && ignoredSettings.length > 0 && { ignored_settings: [...ignoredSettings] }),
       ...(view.recentElections !== undefined && { recent_elections: view.recentElections }),

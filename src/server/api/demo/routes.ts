@@ -130,7 +130,7 @@ async function run(
   demo: (numbers: DemoNumbers) => Promise<DemoReport>,
 ) {
   // No draw could succeed, so no node is killed for nothing either.
-  if (backend.cluster().areDrawsPaused) {
+  if (backend.cluster().pause !== undefined) {
     const steps = [`ERROR: ${DRAWS_PAUSED}`];
     return { name, steps, sequences: [], success: false, summary: DRAWS_PAUSED, timestamp: utcMillis(Date.now()) };
   }

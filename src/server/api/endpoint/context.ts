@@ -60,6 +60,8 @@ export interface NodeServices {
   readonly accessProblems?: (() => readonly AccessProblem[]) | undefined;
   /** Flags for GET /cluster, by which the console chooses its pages. */
   readonly features: Readonly<Record<string, boolean | string>>;
+  /** The sequences that plugins are set up to draw from. */
+  readonly pluginSequences: readonly string[];
 }
 
 export function createDependencies(backend: Backend, signer: CheckpointSigner): EndpointDependencies {

@@ -51,11 +51,11 @@ export const PREVIEW_NUMBERS = defineEndpoint({
   handler: async ({ prefix, count = COUNT_DEFAULT, document_date: day = "", ...scope }, { backend }) => {
     if (day !== "" && !isDay(day)) throw invalidField("document_date", DAY_EXPECTED);
     const query = { prefix, scope: requestScope(scope), count, date: parseCivilDate(day) } as const;
-    const { answer, areDrawsPaused } = await backend.query(previewNumbers, query, "linearizable");
+    const { answer } = await backend.query(previewNumbers, query, "linearizable");
     await checkTenant(backend, prefix);
     if (isAbsent(answer)) throw noSequence(prefix, answer);
     const { period } = answer;
-    const { fullNumbers, refusal } = areDrawsPaused ? { fullNumbers: [], refusal: PAUSE } : answer;
+    const { fullNumbers, refusal } = answer.isPaused ? { fullNumbers: [], refusal: PAUSE } : answer;
     return { prefix, period, count: fullNumbers.length, full_numbers: [...fullNumbers], ...refusalFields(refusal) };
   },
 });

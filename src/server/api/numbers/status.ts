@@ -8,7 +8,7 @@ import { STATUS_SERIES_MAX, unfinishedImportSchema, unfinishedJson } from "../im
 import { requestScope } from "../schema/caller.js";
 import { statusExample } from "../schema/examples.js";
 import { consistencyField, flagField, prefixField } from "../schema/fields.js";
-import { nextDraw, refusalFields, refusalProperties } from "../schema/next-refusal.js";
+import { nextDraw, pausedField, refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { noSequence } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";
 import { scopeProperties } from "../schema/requests.js";
@@ -41,7 +41,7 @@ export const GET_STATUS = defineEndpoint({
     current_counter: Type.Integer({
       description: "The counter's current value. Before the first draw it is start minus step, which can be negative",
     }),
-    next_counter: nullable(Type.Integer({ description: "null if the counter has reached its maximum" })),
+    next_counter: nullable(Type.Integer({ description: "null if the counter has reached its maximum, or is paused" })),
     next_full_number: nullable(Type.String({ description: "null if a draw would be refused" })),
     ...refusalProperties,
     period: seriesPeriod,
@@ -79,6 +79,7 @@ export const GET_STATUS = defineEndpoint({
       deprecated: true,
       description: "Same as current_counter: every issued number has an audit record",
     }),
+    paused: pausedField,
   }),
   example: { response: statusExample },
   handler: async (fields, { backend }) => statusJson(await queryStatus(backend, fields)),
@@ -86,11 +87,11 @@ export const GET_STATUS = defineEndpoint({
 
 function statusJson({ status, reading: result }: Awaited<ReturnType<typeof queryStatus>>) {
   const { definition, unfinishedImports: unfinished = [] } = status;
-  const { nextFullNumber, refusal } = nextDraw(status, result);
+  const { nextCounter, nextFullNumber, refusal } = nextDraw(status);
   return {
     prefix: definition.prefix,
     current_counter: status.currentCounter,
-    next_counter: status.nextCounter ?? null,
+    next_counter: nextCounter ?? null,
     next_full_number: nextFullNumber ?? null,
     ...refusalFields(refusal),
     period: status.period,
@@ -111,10 +112,11 @@ function statusJson({ status, reading: result }: Awaited<ReturnType<typeof query
     queue_healthy: result.clusterHealthy,
     database_healthy: result.clusterHealthy,
     last_audit_counter: status.currentCounter,
+    paused: status.isPaused,
   };
 }
 
-/** The message also has the definition. `next_counter` is absent at the maximum, and `leader_id` is 0 if no leader is known. */
+/** The message also has the definition. `next_counter` is absent where JSON has null, and `leader_id` is 0 if no leader is known. */
 export const GET_STATUS_RPC = defineRpc({
   rpc: "getStatus",
   access: "reader",

@@ -39,6 +39,8 @@ export interface PluginRoutes {
   readonly tags: readonly { readonly name: string; readonly description: string }[];
   /** Fields for GET /cluster, by which the console chooses and sets up its pages. */
   readonly features: Readonly<Record<string, boolean | string>>;
+  /** The sequences that it is set up to draw from. They can't resume as complete after a restore. */
+  readonly sequences?: readonly string[];
   /** @param scope its hooks and handlers don't affect other routes */
   register(scope: RestApp, reporting: Pick<RestOptions, "logger" | "crash">): void;
 }

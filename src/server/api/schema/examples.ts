@@ -110,6 +110,7 @@ export const statusExample = {
   prefix: "INV",
   current_counter: 2,
   next_counter: 3,
+  paused: false,
   next_full_number: "INV2026-0003",
   refusal: null,
   refusal_code: null,

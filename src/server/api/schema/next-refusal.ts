@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { DRAWS_PAUSED } from "../../../lib/restore-rule.js";
-import type { NextRefusal } from "../../../sequence/public/queries.js";
+import type { NextRefusal, Status } from "../../../sequence/public/queries.js";
 
 /** The fields by which a status or a preview says in advance that the next draw would be rejected, and why. */
 export const refusalProperties = {
@@ -12,15 +12,16 @@ export const refusalProperties = {
   refusal_code: Type.Union([Type.String(), Type.Null()], { description: "The code of that error, such as EXHAUSTED" }),
 };
 
-/** It comes before a sequence's own refusal, as in a draw. The sequence machine knows nothing of it. */
+export const pausedField = Type.Boolean({ description: "Whether a restore has paused the sequence's draws" });
+
+/** It comes before a sequence's own refusal, as in a draw. */
 export const PAUSE: NextRefusal = { code: "NOT_EXECUTED", detail: DRAWS_PAUSED };
 
-/** A status's next number, or the reason why the next draw would be rejected. */
-export function nextDraw(
-  status: { readonly nextFullNumber: string | undefined; readonly refusal: NextRefusal | undefined },
-  { areDrawsPaused }: { readonly areDrawsPaused?: boolean },
-): typeof status {
-  return areDrawsPaused ? { nextFullNumber: undefined, refusal: PAUSE } : status;
+type NextDraw = Pick<Status, "nextCounter" | "nextFullNumber" | "refusal">;
+
+/** A status's next number, or the reason why the next draw would be rejected. An import may still move a paused counter. */
+export function nextDraw(status: NextDraw & Pick<Status, "isPaused">): NextDraw {
+  return status.isPaused ? { nextCounter: undefined, nextFullNumber: undefined, refusal: PAUSE } : status;
 }
 
 export function refusalFields(refusal: NextRefusal | undefined) {

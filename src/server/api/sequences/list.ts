@@ -13,7 +13,7 @@ import {
   prefixField,
   prefixStartField,
 } from "../schema/fields.js";
-import { nextDraw, refusalFields, refusalProperties } from "../schema/next-refusal.js";
+import { nextDraw, pausedField, refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { optional } from "../schema/purpose.js";
 import { nextPage, nullableText } from "../schema/responses.js";
 import { definitionJson, definitionResponse } from "./definition-schema.js";
@@ -28,7 +28,7 @@ const listed = Type.Object({
   ),
   status: Type.Optional(
     Type.Object(
-      { next_full_number: nullableText, ...refusalProperties, total_generated: Type.Integer() },
+      { next_full_number: nullableText, ...refusalProperties, total_generated: Type.Integer(), paused: pausedField },
       { description: "A subset of the GET /status/:prefix response; only present when with_status=true" },
     ),
   ),
@@ -77,12 +77,17 @@ export const LIST_SEQUENCES = defineEndpoint({
 
 /** A local read is enough: this node has just caught up to read the definitions. */
 async function shortStatus(backend: Backend, prefix: string) {
-  const { answer, ...reading } = await backend.query(readStatus, { prefix, scope: EMPTY_SCOPE }, "local");
+  const { answer } = await backend.query(readStatus, { prefix, scope: EMPTY_SCOPE }, "local");
   // Deleted meanwhile.
   if (isAbsent(answer)) return {};
-  const { totalGenerated } = answer;
-  const { nextFullNumber, refusal } = nextDraw(answer, reading);
+  const { totalGenerated, isPaused } = answer;
+  const { nextFullNumber, refusal } = nextDraw(answer);
   return {
-    status: { next_full_number: nextFullNumber ?? null, ...refusalFields(refusal), total_generated: totalGenerated },
+    status: {
+      next_full_number: nextFullNumber ?? null,
+      ...refusalFields(refusal),
+      total_generated: totalGenerated,
+      paused: isPaused,
+    },
   };
 }

@@ -1,5 +1,4 @@
 import { RecoveryRefused } from "../../../lib/recovery-errors.js";
-import { isLiveLevel, OLDEST_LIVE_LEVEL } from "../../../raft/machine.js";
 import {
   blockIdUpTo,
   type Configuration,
@@ -11,7 +10,14 @@ import {
   type Survey,
   survey,
 } from "../../../raft/offline.js";
-import { beyond, EventCursors, readReaches, type SkippedSeries, skipAhead } from "../../../sequence/public/offline.js";
+import {
+  beyond,
+  EventCursors,
+  isRestorable,
+  pauseSequences,
+  readReaches,
+  type SkippedSeries,
+} from "../../../sequence/public/offline.js";
 import type { Provenance } from "../../../sequence/public/requests.js";
 import { endAt } from "../archive/histories.js";
 import { allMachines, planShopRestore, readShopUsage } from "../state-machines.js";
@@ -26,7 +32,7 @@ export interface NewCluster {
   readonly address: string;
   /** Fresh: 32 random hexadecimal digits. */
   readonly clusterId: string;
-  /** How many slots each series skips; 0: none. */
+  /** How many slots each series skips at its next draw, unless its lists are complete; 0: none. */
   readonly safetyDistance: number;
   /** How many user and order ids the shop skips; by default, the safety distance. */
   readonly idDistance?: number | undefined;
@@ -48,10 +54,9 @@ export interface RecoveryReport {
   /** The new cluster's time, in ms since the epoch. This machine's clock moves it forward. */
   readonly clusterTime: number;
   readonly safetyDistance: number;
-  /** One per series; empty without a safety distance. */
+  /** The series that skipped numbers of the archive or the replaced data. */
   readonly series: readonly SkippedSeries[];
-  /** The slots that any other series skips at its first draw; undefined if none skips. */
-  readonly firstUseDistance: number | undefined;
+  readonly isPaused: boolean;
   /** The cursor of the last event that both clusters share; undefined if there was none. */
   readonly lastCursor: string | undefined;
   /** The names of the clients whose API keys were revoked. */
@@ -61,14 +66,14 @@ export interface RecoveryReport {
 }
 
 /**
- * HOLD_LEVEL forbids raising the data's level, but no node serves at an old one.
+ * HOLD_LEVEL forbids raising the data's level, but a restore or recovery can't pause the sequences at an old one.
  * @throws RecoveryRefused
  */
 export function requireHoldable(level: number): void {
-  if (isLiveLevel(level)) return;
+  if (isRestorable(level)) return;
   throw new RecoveryRefused(
-    `Nothing was changed: HOLD_LEVEL keeps the data at feature level ${level}, but this version serves nothing below level ${OLDEST_LIVE_LEVEL}. ` +
-      "Unset HOLD_LEVEL, or run this command with the version that wrote the data.",
+    `Nothing was changed: HOLD_LEVEL keeps the data at feature level ${level}, but this version only restores and recovers at a newer one. ` +
+      "Unset HOLD_LEVEL, or run this command with the version that wrote the data, which is 0.24.0 for level 17.",
   );
 }
 
@@ -77,7 +82,7 @@ export function requireHoldable(level: number): void {
  * counts as committed, so show the operator `survey` and `possibleLoss` first.
  *
  * The node leads alone at its next start. After an interruption or failure, either the stores are unchanged, or the new
- * cluster exists but hasn't skipped everything yet. The plan is therefore kept from before the first write until after
+ * cluster exists but hasn't paused everything yet. The plan is therefore kept from before the first write until after
  * the last: no node starts while it exists, and the next run resumes from it.
  *
  * @throws RecoveryRefused if nothing was changed; StorageFailure if a store fails; errors of `keeper`
@@ -145,18 +150,16 @@ interface Beginning extends RecoveryPlan {
   /** Revoke all API keys, because the restored data can't show which of them were revoked later. */
   readonly revokesKeys: boolean;
   readonly replaced?: readonly ReplacedData[];
-  /** The state was replayed from an archive. */
-  readonly isArchived?: boolean;
 }
 
-/** Makes the node the only member, then skips the safety distance in every series. */
+/** Makes the node the only member, and then pauses every sequence. */
 export async function continueAlone(
   stores: Stores,
   cluster: NewCluster,
   beginning: Beginning,
 ): Promise<Omit<RecoveryReport, "before">> {
   const { knownUntil, safetyDistance, predecessors, end, term, base, by, reason, revokesKeys } = beginning;
-  const { replaced = [], isArchived = false } = beginning;
+  const { replaced = [] } = beginning;
   const { nodeId, address, clusterId, now, later } = cluster;
   const { state } = stores;
   const node = new OfflineNode(stores, { nodeId, nonce: `${by} ${clusterId}`, end });
@@ -170,23 +173,21 @@ export async function continueAlone(
   const isCompared = later !== undefined || replaced.length > 0;
   // A "reach" is how far one series got. `beyond` keeps the reaches of other data that go further than these.
   const restored = isCompared ? await readReaches(state) : [];
-  // Ignore pending skips that come from the restored state's own cluster. The state already has those that still apply.
-  // A node that was behind may not have seen `folio end-skipping`, and would bring back skips that have ended.
-  const ofOther = (skipping: Skipping | undefined) => (skipping?.clusterId === old?.clusterId ? undefined : skipping);
+  // The restored state knows whether its own cluster was paused. A node that was behind may not have seen the end.
+  const owed = (all: readonly (Skipping | undefined)[]) =>
+    all.flatMap((one) =>
+      one !== undefined && one.clusterId === old?.clusterId ? { ...one, pausedDistance: 0 } : (one ?? []),
+    );
   const last = blockIdUpTo(state, end.index);
   const ownEnds = last === undefined ? [] : [endAt(beginning.from, last)];
   const ends = [...ownEnds, ...(later?.ends ?? [])];
   const otherShops = [later, ...replaced].flatMap((data) => data?.shops ?? []);
   const shop = planShopRestore(await readShopUsage(state), otherShops, idDistanceOf(beginning));
-  const series = await skipAhead(node, state, {
+  const series = await pauseSequences(node, state, {
     distance: safetyDistance,
-    known: beyond(later?.reaches ?? [], restored),
-    readsArchive: isArchived || later !== undefined,
-    laterSkippings: (later?.skippings ?? []).filter(ofOther),
-    replaced: replaced.map(({ issued, skipping }) => ({
-      issued: beyond(issued, restored),
-      skipping: ofOther(skipping),
-    })),
+    known: beyond([...(later?.reaches ?? []), ...replaced.flatMap(({ issued }) => issued)], restored),
+    archivedSkips: owed(later?.skippings ?? []),
+    replacedSkips: owed(replaced.map(({ skipping }) => skipping)),
     predecessors,
     ends,
     provenance,
@@ -197,14 +198,13 @@ export async function continueAlone(
   const revoked = revokesKeys ? await revokeKeys(node, provenance, window.to) : [];
   await node.flush();
   const lastCursor = await new EventCursors(state).lastUpTo(end.index);
-  const firstUseDistance = node.machine.skipping?.distance;
   return {
     configuration,
     end: node.end,
     clusterTime: node.time,
     safetyDistance,
     series,
-    firstUseDistance,
+    isPaused: node.machine.pause !== undefined,
     revoked,
     lastCursor,
     shopWarning: shop.warning,

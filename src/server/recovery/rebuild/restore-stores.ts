@@ -84,10 +84,9 @@ const CLOCK_LEAD_MAX_MS = 60_000;
 const AFTER_ALL_KEYS = "\x7f";
 
 /**
- * Creates a one-node cluster from a backup. Sequences continue where the backup ends, or a safety distance further, and
- * the old cluster's sessions are closed.
+ * Creates a one-node cluster from a backup. Its sequences are paused, and the old cluster's sessions are closed.
  *
- * One log write activates the backup, and the skipping follows. No node may start from stores where this failed or was
+ * One log write activates the backup, and the pause follows. No node may start from stores where this failed or was
  * interrupted, so the caller must remove them, or mark them until this returns.
  *
  * @param stores new and empty
@@ -134,7 +133,6 @@ export async function restoreStores(
       base: configuration,
       by: "restore",
       replaced,
-      isArchived: cluster.log !== undefined,
       revokesKeys: cluster.keepsKeys !== true,
       reason: `restored from the backup of cluster ${header.clusterId} as of entry ${position.index} of ${when}`,
     },
@@ -186,7 +184,7 @@ function obstacleToProposal(later: LaterHistory | undefined, elapsedMs: number):
   return "the newest entry is in the future by this machine's clock, so auto can't tell how much time has passed";
 }
 
-/** Whether the archived or replaced data was itself still skipping after an earlier restore. */
+/** Whether the archived or replaced data still had to skip for an earlier restore. */
 function inheritsSkips(later: LaterHistory | undefined, replaced: readonly ReplacedData[]): boolean {
   return (later?.skippings ?? []).length > 0 || replaced.some(({ skipping }) => skipping !== undefined);
 }

@@ -6,13 +6,14 @@ import { defineCommand } from "../base/define-command.js";
 import { requireConsent } from "../base/prompt.js";
 import { REPEATABLE_WRITE } from "../effects.js";
 import { WRITE_CODES } from "../exit-codes.js";
+import { IMPORT_DEADLINE_MS } from "../import/list-options.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
-/** The counters that haven't skipped since the restore. */
+/** The counters that haven't skipped since a restore below level 18. */
 type Pending = Pick<Body<"getSkipping">, "counters" | "more">;
 
 /**
- * Printed whenever the skipping ends. Otherwise the user would take an empty list of counters to mean that there is no
+ * Printed whenever the pause ends. Otherwise the user would take an empty list of counters to mean that there is no
  * risk.
  */
 const UNKNOWN_COUNTERS =
@@ -22,14 +23,17 @@ const SKIPPING_ENDED_CSV = ["message", "was_skipping"];
 
 export function endSkippingCommand() {
   const command = defineCommand("end-skipping", { effect: REPEATABLE_WRITE, exitCodes: WRITE_CODES })
-    .description("end a restore's skipping and pause without the checks of finish-restore (administrators)")
+    .description(
+      "end a restore's pause without the checks of finish-restore; each counter skips the safety distance (administrators)",
+    )
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
     .option("-y, --yes", "confirm that counters could repeat numbers; a script needs this if any could")
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio end-skipping --reason 'all lists are imported'",
   ]).action(async ({ reason, clientId, yes, ...options }) => {
-    const client = connect(options);
+    // The node resumes every sequence, which takes a while if there are many.
+    const client = connect(options, IMPORT_DEADLINE_MS);
     const accepted = yes ? "" : await confirm(client);
     const body = await client.call("endSkipping", { reason, client_id: clientId });
     const risk = body.was_skipping ? describeRisk(body) : "";
@@ -47,19 +51,19 @@ async function confirm(client: Api): Promise<string> {
   if (risk === "") return risk;
   process.stderr.write(risk);
   await requireConsent(
-    "End the skipping anyway?",
+    "End the pause anyway?",
     "nothing was changed: first redo any lost changes to your sequences, and then import their lists with folio finish-restore",
   );
   return risk;
 }
 
-/** @returns "" if no existing counter depends on the skipping */
+/** @returns "" if no existing counter is at risk */
 function describeRisk({ counters, more }: Pending): string {
   if (counters.length === 0 && !more) return "";
   const names = counters.map(({ prefix, period, scope_key }) => [prefix, period, scope_key].filter(Boolean).join(" "));
   const lines = [...names, ...(more ? ["(there may be more: the search reached its limit)"] : [])];
   return (
-    "These counters haven't skipped yet, and have had no import since the restore. Without the skipping, they can repeat lost numbers:\n" +
+    "These counters haven't skipped yet, and have had no import since the restore. After the pause, they can repeat lost numbers:\n" +
     lines.map((line) => `  ${escapeInvisible(line)}\n`).join("")
   );
 }

@@ -29,7 +29,7 @@ function declareRecover() {
     .addOption(
       new Option(
         "--safety-distance <count>",
-        "how many numbers each counter skips, so that numbers in the lost data aren't issued again (required)",
+        "how many numbers each counter skips at its next draw, unless finish-restore --complete names its sequence; pass more than may be lost (required)",
       ).argParser(safetyDistance),
     )
     .addOption(idDistanceOption())

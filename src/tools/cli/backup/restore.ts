@@ -46,7 +46,7 @@ function declareRestore() {
     .addOption(
       new Option(
         "--safety-distance <count>",
-        "how many numbers each counter skips; pass more than were drawn since the backup, or auto to use the suggested value " +
+        "how many numbers each counter skips at its next draw, unless finish-restore --complete names its sequence; pass more than were drawn since the backup, or auto to use the suggested value " +
           "(required, except with --dry-run or --drill)",
       ).argParser((text) => (text === "auto" ? text : safetyDistance(text))),
     )

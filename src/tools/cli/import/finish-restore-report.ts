@@ -1,20 +1,24 @@
 // What `folio finish-restore` prints.
 
+import { COMPLETE_CONDITIONS } from "../../../lib/restore-rule.js";
 import type { Body } from "../../api-calls/responses.js";
 import { seriesName } from "../../lists/importing/plan.js";
 import { describeDates } from "../../lists/importing/preview.js";
 import { FINDING_TEXTS, type Finding } from "../../lists/reconciling/findings.js";
+import type { Differences } from "../../lists/restoring/differences.js";
 import { REPAIR_KINDS, type Repair, type RepairKind } from "../../lists/restoring/repairs.js";
-import type { Review } from "../../lists/restoring/review.js";
+import { agrees, type Review } from "../../lists/restoring/review.js";
 import { abridge } from "../../lists/spreadsheet/rows.js";
 import { type Listing, type OutputFormat, writeLine, writeListing } from "../output/output.js";
 import { formatCell } from "../output/tables.js";
+import { type Resumption, withoutList } from "./finish-restore-resume.js";
 import { warn } from "./list-options.js";
 import { findingJson } from "./reconcile.js";
 
 /** Of each kind of difference, the text shows this many. JSON has more. */
 const SHOWN_MAX = 10;
 const RESTARTS_SHOWN_MAX = 100;
+const RESUMED_SHOWN_MAX = 50;
 
 type Pending = Pick<Body<"getSkipping">, "counters" | "more">;
 
@@ -24,7 +28,7 @@ const SEQUENCES: Listing = {
   names: ["prefix", "rows", "to_import", "to_void", "to_redate", "differences", "agrees"],
 };
 
-export const ENDED_MEANWHILE = "The skipping was ended while this command ran, so draws have resumed.";
+export const ENDED_MEANWHILE = "The pause was ended while this command ran, so draws have resumed.";
 
 /** Prints text as the command goes on, or JSON or CSV at its end. */
 export class RestoreReport {
@@ -35,6 +39,8 @@ export class RestoreReport {
   #pending: Pending | undefined;
   /** Undefined without --except. */
   #unchecked: number | undefined;
+  #toResume: readonly Resumption[] = [];
+  #resumed: readonly Resumption[] = [];
 
   constructor(readonly output: OutputFormat) {}
 
@@ -43,8 +49,12 @@ export class RestoreReport {
     this.#print([line]);
   }
 
-  /** @param pending the counters that still rely on the skipping; undefined if that is unknown or doesn't apply */
-  preview(reviews: readonly Review[], pending: Pending | undefined): void {
+  /**
+   * @param pending the counters that could repeat numbers after the pause; undefined if that is unknown or doesn't apply
+   * @param resumed the sequences that weren't compared, because they aren't paused any more
+   */
+  preview(reviews: readonly Review[], pending: Pending | undefined, resumed: readonly string[] = []): void {
+    if (resumed.length > 0) this.note(`Resumed already, and not compared or changed: ${abridge(resumed)}`);
     [this.#planned, this.#pending] = [reviews, pending];
     const quiet = reviews.filter((review) => isQuiet(review) && review.rows > 0);
     // Thousands of tenants that agree would hide the few that don't.
@@ -54,7 +64,7 @@ export class RestoreReport {
       ...(isBrief
         ? [`${quiet.length} sequences have no differences: ${abridge(quiet.map(({ prefix }) => prefix))}`]
         : []),
-      ...(pending === undefined ? [] : skippingWarnings(pending, reviews)),
+      ...(pending === undefined ? [] : repeatWarnings(pending, reviews)),
     ]);
   }
 
@@ -64,10 +74,30 @@ export class RestoreReport {
     this.note(`Because of --except, ${describeUnchecked(unchecked)}.`);
     if (restarts.length === 0) return;
     this.note(
-      "Warning: these excepted sequences may have begun a counter after the backup. Once the skipping ends, such a counter would start again, and repeat its numbers, unless a list has them:",
+      "Warning: these excepted sequences may have begun a counter after the backup. Once the pause ends, such a counter would start again, and repeat its numbers, unless a list has them:",
     );
     for (const restart of restarts.slice(0, RESTARTS_SHOWN_MAX)) this.note(`  ${restart}`);
     if (restarts.length > RESTARTS_SHOWN_MAX) this.note(`  … and ${restarts.length - RESTARTS_SHOWN_MAX} more`);
+  }
+
+  /** Says how the sequences that agree will resume. */
+  plan(resumptions: readonly Resumption[]): void {
+    this.#toResume = resumptions;
+    if (resumptions.length === 0) return;
+    this.#print([
+      "Once the changes are made, these sequences can resume:",
+      ...resumptionLines(resumptions),
+      "A sequence that you name after --complete skips nothing, so only your lists keep its numbers from repeating. Folio can't check the conditions for that. Only name it if all of them hold:",
+      ...COMPLETE_CONDITIONS.map((condition) => `  - ${condition}`),
+    ]);
+  }
+
+  /** @param earlier the sequences that an earlier call had resumed, perhaps one of another run */
+  resumed(resumptions: readonly Resumption[], earlier: readonly string[]): void {
+    this.#resumed = resumptions;
+    if (resumptions.length > 0) this.#print(["These sequences have resumed:", ...resumptionLines(resumptions)]);
+    if (earlier.length > 0)
+      this.note(`Resumed while this command ran, as their audit trails show: ${abridge(earlier)}`);
   }
 
   get unchecked(): number {
@@ -79,8 +109,11 @@ export class RestoreReport {
     const count = this.#planned.reduce((sum, review) => sum + this.#latest(review).awaited, 0);
     const rows = count === 1 ? "was drawn for a row that still waits" : "were drawn for rows that still wait";
     const awaited = count === 0 ? "" : ` ${counted(count, "number")} ${rows}.`;
-    if (this.#unchecked === undefined) return `All lists agree with Folio.${awaited}`;
-    return `The listed numbers agree with Folio.${awaited} Because of --except, ${describeUnchecked(this.#unchecked)}.`;
+    const isOdd = (review: Review) =>
+      !this.#latest(review).harmless.isEmpty || this.#checked?.get(review.prefix)?.repairs.isEmpty === false;
+    const agree = `agree with Folio${this.#planned.some(isOdd) ? ", apart from the warnings" : ""}.${awaited}`;
+    if (this.#unchecked === undefined) return `All lists ${agree}`;
+    return `The listed numbers ${agree} Because of --except, ${describeUnchecked(this.#unchecked)}.`;
   }
 
   /** The user must see the preview before the question, whatever the format. */
@@ -104,11 +137,19 @@ export class RestoreReport {
     if (this.output === "table") return;
     const sequences = this.#planned.map((review) => this.#toJson(review));
     const { counters = [], more = false } = this.#pending ?? {};
-    const agrees = sequences.every((one) => one.agrees);
-    const body = { agrees, written: this.#checked !== undefined, skipping_ended: hasEnded, sequences };
+    const written = this.#checked !== undefined;
+    const body = { agrees: sequences.every((one) => one.agrees), written, skipping_ended: hasEnded, sequences };
+    const resumptions = { to_resume: this.#toResume, resumed: this.#resumed };
     writeListing(
       this.output,
-      { ...body, unchecked: this.unchecked, pending_counters: counters, more_pending: more, notes: this.#notes },
+      {
+        ...body,
+        unchecked: this.unchecked,
+        pending_counters: counters,
+        more_pending: more,
+        notes: this.#notes,
+        ...resumptions,
+      },
       SEQUENCES,
     );
     if (this.output === "csv") warn(this.#lines);
@@ -155,7 +196,8 @@ export class RestoreReport {
       unlisted: differences.absentSeries.map(({ period, scopeKey, count }) => ({ period, scope_key: scopeKey, count })),
       problems: differences.problems,
       warnings: [...new Set([...planned.warnings, ...now.warnings])],
-      agrees: differences.isEmpty && now.repairs.isEmpty,
+      agrees: differences.isEmpty && (this.#checked === undefined ? now.repairs.isEmpty : agrees(now)),
+      harmless_findings: now.harmless.kinds.flatMap(({ examples }) => examples.map(findingJson)),
     };
   }
 }
@@ -165,8 +207,37 @@ function repairJson(kind: RepairKind, { row: [fullNumber, date, documentRef, isV
   return { kind, ...row, status: isVoid ? "void" : "valid", old_document_date: oldDate ?? null, line };
 }
 
-function isQuiet({ repairs, differences, warnings }: Review): boolean {
-  return repairs.isEmpty && differences.isEmpty && warnings.length === 0;
+function isQuiet({ repairs, differences, harmless, warnings }: Review): boolean {
+  return repairs.isEmpty && differences.isEmpty && harmless.isEmpty && warnings.length === 0;
+}
+
+/** One line for each way to resume, since there may be thousands of tenants. */
+function resumptionLines(resumptions: readonly Resumption[]): readonly string[] {
+  const byOutcome = new Map<string, string[]>();
+  for (const { prefix, complete, gap } of resumptions) {
+    const skip =
+      gap === 0
+        ? "no known counter has anything to skip"
+        : `each counter skips up to ${counted(gap, "number")} at its next draw`;
+    const outcome = complete
+      ? "each counter continues right after its last listed number, because of --complete"
+      : skip;
+    const prefixes = byOutcome.get(outcome) ?? [];
+    prefixes.push(prefix);
+    byOutcome.set(outcome, prefixes);
+  }
+  return Array.from(byOutcome, ([outcome, prefixes]) => {
+    const rest = prefixes.length > RESUMED_SHOWN_MAX ? ` and ${prefixes.length - RESUMED_SHOWN_MAX} more` : "";
+    return `  ${prefixes.slice(0, RESUMED_SHOWN_MAX).join(", ")}${rest}: ${outcome}`;
+  });
+}
+
+/** "resume 3 sequences, 1 of them as complete"; "" if there are none. */
+export function describeResumptions(resumptions: readonly Resumption[]): string {
+  if (resumptions.length === 0) return "";
+  const complete = resumptions.filter((one) => one.complete).length;
+  const share = complete === resumptions.length ? "" : `, ${complete} of them`;
+  return `resume ${counted(resumptions.length, "sequence")}${complete === 0 ? "" : `${share} as complete`}`;
 }
 
 function counted(count: number, noun: string): string {
@@ -177,31 +248,45 @@ export function describeUnchecked(count: number): string {
   return `${counted(count, "number")} ${count === 1 ? "wasn't" : "weren't"} checked`;
 }
 
-function reviewLines({ prefix, rows, closedRows, repairs, differences, warnings }: Review): readonly string[] {
+function reviewLines({
+  prefix,
+  rows,
+  closedRows,
+  repairs,
+  differences,
+  harmless,
+  warnings,
+}: Review): readonly string[] {
   const kinds = REPAIR_KINDS.filter((kind) => repairs.counts[kind] > 0);
   const phrases = kinds.map((kind) => `${repairs.counts[kind]} to ${kind}`);
   if (differences.count > 0) phrases.push(`${counted(differences.count, "difference")} that no import repairs`);
   if (differences.problems.length > 0) phrases.push(counted(differences.problems.length, "problem"));
+  if (harmless.count > 0) phrases.push(counted(harmless.count, "warning"));
   const closed =
     closedRows === 0 ? "" : ` (${closedRows} are in periods that are closed for good, and weren't compared)`;
   const lines = [
     ...kinds.flatMap((kind) => repairLines(kind, repairs.examples(kind), repairs.counts[kind])),
-    ...differences.kinds.flatMap(({ kind, count, examples }) => {
-      const series = differences.absentSeries.filter(({ period, scopeKey }) => period + scopeKey !== "");
-      const where = kind === "absent" ? abridge(series.map((one) => `${one.count} of ${seriesName(one, " ")}`)) : "";
-      const shown = examples.slice(0, SHOWN_MAX);
-      const rest = count - shown.reduce((sum, one) => sum + one.count, 0);
-      return [
-        `${count} ${kind === "absent" ? "in use, but in no list" : FINDING_TEXTS[kind]}${where && ` (${where})`}:`,
-        ...shown.map((finding) => `  ${describeDifference(finding)}`),
-        ...(rest > 0 ? [`  … and ${rest} more`] : []),
-      ];
-    }),
+    ...differenceLines(differences),
+    ...differenceLines(harmless, "Warning: "),
     ...differences.problems.map((problem) => `Problem: ${problem}`),
     ...new Set(warnings),
   ];
   const heading = `${prefix}: ${counted(rows, "row")}${closed}: ${phrases.join(", ") || "no differences"}`;
   return [heading, ...lines.map((line) => `  ${line}`)];
+}
+
+function differenceLines({ kinds, absentSeries }: Differences, label = ""): readonly string[] {
+  return kinds.flatMap(({ kind, count, examples }) => {
+    const series = absentSeries.filter(({ period, scopeKey }) => period + scopeKey !== "");
+    const where = kind === "absent" ? abridge(series.map((one) => `${one.count} of ${seriesName(one, " ")}`)) : "";
+    const shown = examples.slice(0, SHOWN_MAX);
+    const rest = count - shown.reduce((sum, one) => sum + one.count, 0);
+    return [
+      `${label}${count} ${kind === "absent" ? "in use, but in no list" : FINDING_TEXTS[kind]}${where && ` (${where})`}:`,
+      ...shown.map((finding) => `  ${describeDifference(finding)}`),
+      ...(rest > 0 ? [`  … and ${rest} more`] : []),
+    ];
+  });
 }
 
 function repairLines(kind: RepairKind, examples: readonly Repair[], count: number): readonly string[] {
@@ -231,19 +316,19 @@ function describeDifference(finding: Finding): string {
   return `${first === last ? first : `${first} to ${last}`}${details.length === 0 ? "" : ": "}${details.join(", ")}${place}`;
 }
 
-/** The risks of ending the skipping, which `folio end-skipping` names too. */
-function skippingWarnings({ counters, more }: Pending, reviews: readonly Review[]): readonly string[] {
+/** The risks of ending the pause, which `folio end-skipping` names too. */
+function repeatWarnings({ counters, more }: Pending, reviews: readonly Review[]): readonly string[] {
   const names = counters.map(({ prefix, period, scope_key: key }) => [prefix, period, key].filter(Boolean).join(" "));
   const hasImports = reviews.some(({ repairs }) => repairs.counts.import > 0);
   return [
     ...(names.length === 0 && !more
       ? []
       : [
-          `Warning: these counters haven't skipped yet. Once the skipping ends, they repeat any lost number that ${hasImports ? "isn't imported now" : "the lists lack"}:`,
+          `Warning: these counters haven't skipped yet. Once the pause ends, they repeat any lost number that ${hasImports ? "isn't imported now" : "the lists lack"}:`,
           ...names.map((name) => `  ${name}`),
           ...(more ? ["  (there may be more: the search reached its limit)"] : []),
         ]),
-    "Warning: Folio can't know the sequences, tenants, sites and periods that existed only in the lost data, so make sure that every application's list is here. If a change of a format, reset rule, scope or range was lost, redo it before the skipping ends.",
+    "Warning: Folio can't know the sequences, tenants, sites and periods that existed only in the lost data, so make sure that every application's list is here. If a change of a format, reset rule, scope or range was lost, redo it before its sequence resumes.",
   ];
 }
 
@@ -258,26 +343,35 @@ export function describeRepairs(reviews: readonly Review[]): string {
 }
 
 /** The error for lists that differ: which sequences do, and what can be done. */
-export function whyUnfinished(reviews: readonly Review[], { isSkipping }: { readonly isSkipping: boolean }): string {
+export function whyUnfinished(
+  reviews: readonly Review[],
+  { isPaused, resumesAlone = false }: { readonly isPaused: boolean; readonly resumesAlone?: boolean },
+): string {
   const differing = reviews.filter(({ differences }) => !differences.isEmpty);
-  const names = (differing.length > 0 ? differing : reviews.filter(({ repairs }) => !repairs.isEmpty)).map(
+  const names = (differing.length > 0 ? differing : reviews.filter((review) => !agrees(review))).map(
     (one) => one.prefix,
   );
+  const unlisted = withoutList(reviews);
+  const those = names.length === 1 ? "that sequence stays" : "those sequences stay";
+  const staying = resumesAlone && unlisted.length === 0 ? those : "all paused sequences stay";
   const has = (kind: Finding["kind"]) =>
     differing.some(({ differences }) => differences.kinds.some((one) => one.kind === kind));
   const mayRepeat =
     (["unknown", "twice", "document"] as const).some(has) ||
     reviews.some(({ differences }) => differences.problems.length > 0);
   return [
-    `the lists differ from Folio in ${abridge(names)}${isSkipping ? ", so the skipping goes on, and paused draws stay paused" : ""}.`,
+    `the lists differ from Folio in ${abridge(names)}${isPaused ? `, so ${staying} paused` : ""}.`,
+    isPaused &&
+      resumesAlone &&
+      unlisted.length > 0 &&
+      `No list has a row of ${abridge(unlisted)}, and a missing list may have lost numbers of other sequences too.`,
     has("absent") &&
       "A number that is in no list is harmless if it was drawn but never saved, or is older than your lists. But if a whole sequence, tenant, site or year is missing, so are its lost numbers: add its list, or pass --except if it has none.",
     has("ended") &&
       "If a listed number is only reserved in Folio, confirm it with folio confirm. If it is released, void it, so that no other document gets it.",
-    has("date") && "A different date is harmless, because it can't make a number repeat.",
     mayRepeat &&
       "A row that couldn't be imported, or names another document than Folio, can mean that two documents get one number. Correct the row, or redo the lost change of its sequence, format or range.",
-    isSkipping &&
+    isPaused &&
       "Correct what differs, and run this again. If you have checked that every difference is harmless, override this with folio end-skipping --reason TEXT",
   ]
     .filter(Boolean)

@@ -5,10 +5,10 @@ import { CommandFailure, FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { collect, items } from "../../api-calls/pages.js";
 import { ApplicationLists } from "../../lists/restoring/application-lists.js";
-import { isExcepted, type ListedDefinition, possibleRestarts } from "../../lists/restoring/exceptions.js";
+import { isSelected, type ListedDefinition, possibleRestarts } from "../../lists/restoring/exceptions.js";
 import { findRestore } from "../../lists/restoring/open-months.js";
-import { type Repair, repair } from "../../lists/restoring/repairs.js";
-import { PART_ROWS, type Review, reviewSequence } from "../../lists/restoring/review.js";
+import { noteRejection, type Repair, repair } from "../../lists/restoring/repairs.js";
+import { agrees, PART_ROWS, type Review, reviewSequence } from "../../lists/restoring/review.js";
 import { shareReads } from "../../lists/restoring/shared-reads.js";
 import { Spool } from "../../lists/restoring/spool.js";
 import { encodingHint } from "../../lists/spreadsheet/encoding.js";
@@ -21,11 +21,22 @@ import { PARTLY_DONE, WRITE_CODES } from "../exit-codes.js";
 import { Progress } from "../output/progress.js";
 import {
   describeRepairs,
+  describeResumptions,
   describeUnchecked,
   ENDED_MEANWHILE,
   RestoreReport,
   whyUnfinished,
 } from "./finish-restore-report.js";
+import {
+  isComplete,
+  planResumptions,
+  type Resumption,
+  readSequencePauses,
+  requireMatches,
+  resume,
+  type SequencePauses,
+  stillAgreeing,
+} from "./finish-restore-resume.js";
 import {
   addTextOptions,
   connectForList,
@@ -43,12 +54,12 @@ function declareFinishRestore() {
       ...WRITE_CODES,
       0: "the lists agree with Folio; in a dry run after a restore, they would after the import",
       2: "invalid command, value or list, or not confirmed",
-      4: "the lists differ from Folio, so the skipping goes on; or the cluster isn't skipping",
+      4: "the lists differ from Folio, so some sequences stay paused; or nothing is paused",
       6: PARTLY_DONE,
     },
   })
     .description(
-      "after a restore or recovery, compare your applications' lists with Folio, import what was lost, and end the skipping (administrators)",
+      "after a restore or recovery, compare your applications' lists with Folio, import what was lost, and resume the paused sequences (administrators)",
     )
     .argument("<files...>", "each application's complete list, as folio table list writes it")
     .option("-y, --yes", "don't ask for confirmation; required in scripts")
@@ -57,7 +68,12 @@ function declareFinishRestore() {
       "sequences whose numbers need not all be in a list, such as TEST,'acme:*'; their rows are still imported",
       addPatterns,
     )
-    .option("--keep-paused", "don't end the skipping, because a close or a format must still be redone")
+    .option(
+      "--complete <sequences>",
+      "sequences that continue right after their last listed number, such as INV,'*:CN'; you vouch that the lists have every number that anyone has seen",
+      addPatterns,
+    )
+    .option("--keep-paused", "resume no sequence, because a close or a format must still be redone")
     .option("--dry-run", "only compare; changes nothing, and also runs on a cluster that wasn't restored")
     .option(
       "--as-of <time>",
@@ -67,6 +83,7 @@ function declareFinishRestore() {
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(addTextOptions(command), [
     "folio finish-restore billing.csv shop.csv",
+    "folio finish-restore billing.csv --complete INV,'*:CN'",
     "folio finish-restore billing.csv --except TEST,'acme:*' --yes",
     "folio finish-restore billing.csv --dry-run --as-of 2026-12-01T08:00:00Z",
   ]);
@@ -85,40 +102,59 @@ function addPatterns(text: string, before: readonly string[] = []): readonly str
   throw new InvalidArgumentError("expected sequences or patterns, separated by commas, such as TEST,'acme:*'");
 }
 
-const NOT_SKIPPING =
-  "there is nothing to finish, because this cluster isn't skipping: it wasn't restored with a safety distance, or its skipping has ended. Nothing was changed. Check --server, or pass --dry-run to only compare the lists";
+const NOT_PAUSED =
+  "there is nothing to finish, because this cluster isn't paused: it wasn't restored with a safety distance, or its pause has ended. Nothing was changed. Check --server, or pass --dry-run to only compare the lists";
 
-/** The repairs removed a difference of the preview, so the question didn't include the end of the skipping. */
-const NOT_ASKED = "the lists agree now, but you only confirmed the changes: run this again to end the skipping";
+const SKIPPED_ALREADY =
+  "nothing was changed: --complete can't close a gap, because an earlier version restored this cluster, and has skipped the safety distance already. Run this without --complete";
+
+/** The repairs removed a difference of the preview, so the question didn't include that sequence. */
+const NOT_ASKED = "the lists agree now, but you only confirmed the changes: run this again to end the pause";
 
 async function finishRestore(paths: readonly string[], options: FinishOptions): Promise<void> {
-  const { dryRun, asOf } = options;
+  const { dryRun, asOf, except = [] } = options;
   if (asOf !== undefined && !dryRun)
     throw new CommandFailure(exitCode.usage, "--as-of needs --dry-run: a restore must be finished with current lists");
   noteZone(asOf);
   const client = connectForList(options, IMPORT_DEADLINE_MS);
   // Only administrators may read this, so a weaker key fails before any work is done. A dry run takes any key.
   const pending = await unless(dryRun ? FORBIDDEN : [], client.call("getSkipping", {}));
-  const isSkipping = pending?.skipping ?? (await client.call("getCluster", {})).skipping !== undefined;
-  if (!isSkipping && !dryRun) throw new CommandFailure(exitCode.conflict, NOT_SKIPPING);
-  const lists = new ApplicationLists(options);
-  const job = { client, options, isSkipping, lists, spools: [], report: new RestoreReport(options.output) };
+  const isPaused = pending?.skipping ?? (await client.call("getCluster", {})).skipping !== undefined;
+  if (!isPaused && !dryRun) throw new CommandFailure(exitCode.conflict, NOT_PAUSED);
+  const known = (await collect(items(client, "listSequences", { with_status: except.length > 0 }))).entries;
+  const pauses = isPaused ? await readSequencePauses(client) : undefined;
+  if (isPaused && pauses === undefined && options.complete !== undefined)
+    throw new CommandFailure(exitCode.usage, SKIPPED_ALREADY);
+  const [lists, report] = [new ApplicationLists(options), new RestoreReport(options.output)];
+  const job = { client, options, isPaused, pauses, lists, spools: [], report };
   try {
-    for (const path of paths) {
-      const name = displayName(path);
-      const { count, waiting, assumedEncoding } = await withFileName(path, () => lists.add(path, name));
-      job.report.note(`${name}: ${describeRows(count, waiting)}`);
-      if (assumedEncoding !== undefined) job.report.note(`${name}: ${encodingHint(assumedEncoding)}`);
+    await readLists(job, paths);
+    // A sequence that has resumed may have drawn since the lists were exported.
+    const hasResumed = ({ prefix }: ListedDefinition) => pauses?.gaps.has(prefix) === false;
+    const resumed = known.filter(hasResumed).map(({ prefix }) => prefix);
+    const reviews = await reviewAll(job, choosePrefixes(job, known, new Set(resumed)), known);
+    report.preview(reviews, isPaused ? pending : undefined, resumed);
+    if (except.length > 0) {
+      const unchecked = countUnchecked(
+        known.filter((one) => !hasResumed(one)),
+        reviews,
+      );
+      report.except(unchecked, isPaused ? possibleRestarts(except, known) : []);
     }
-    const { except = [] } = options;
-    const known = (await collect(items(client, "listSequences", { with_status: except.length > 0 }))).entries;
-    const reviews = await reviewAll(job, choosePrefixes(job, known), known);
-    job.report.preview(reviews, isSkipping ? pending : undefined);
-    if (except.length > 0)
-      job.report.except(countUnchecked(known, reviews), isSkipping ? possibleRestarts(except, known) : []);
-    await (dryRun ? endDryRun(job, reviews) : finish(job, reviews));
+    const planned = pauses === undefined || options.keepPaused ? [] : planResumptions(pauses, reviews, options);
+    report.plan(planned);
+    await (dryRun ? endDryRun(job, reviews) : finish(job, reviews, planned));
   } finally {
     for (const spool of [lists, ...job.spools]) spool.close();
+  }
+}
+
+async function readLists({ lists, report }: Job, paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
+    const name = displayName(path);
+    const { count, waiting, assumedEncoding } = await withFileName(path, () => lists.add(path, name));
+    report.note(`${name}: ${describeRows(count, waiting)}`);
+    if (assumedEncoding !== undefined) report.note(`${name}: ${encodingHint(assumedEncoding)}`);
   }
 }
 
@@ -129,22 +165,29 @@ function describeRows(numbered: number, waiting: number): string {
 interface Job {
   readonly client: Api;
   readonly options: FinishOptions;
-  readonly isSkipping: boolean;
+  readonly isPaused: boolean;
+  /** undefined if no sequence can resume on its own. */
+  readonly pauses: SequencePauses | undefined;
   readonly lists: ApplicationLists;
   readonly spools: Spool<Repair>[];
   readonly report: RestoreReport;
 }
 
-/** Every sequence that has rows, or whose numbers must be in a list. */
-function choosePrefixes({ options, lists, report }: Job, known: readonly ListedDefinition[]): readonly string[] {
+/** Every sequence that has rows, or whose numbers must be in a list, unless it has resumed. */
+function choosePrefixes(
+  { options, pauses, lists, report }: Job,
+  known: readonly ListedDefinition[],
+  resumed: ReadonlySet<string>,
+): readonly string[] {
   const { except = [] } = options;
-  const prefixes = new Set([...known.map(({ prefix }) => prefix), ...lists.prefixes]);
+  const prefixes = new Set([...known.map(({ prefix }) => prefix), ...(pauses?.gaps.keys() ?? []), ...lists.prefixes]);
   const all = [...prefixes].sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
   for (const pattern of except) {
     if (!all.some((prefix) => selects(pattern, prefix)))
       report.note(`Warning: --except ${pattern} matches no sequence.`);
   }
-  return all.filter((prefix) => lists.countOf(prefix) > 0 || !isExcepted(except, prefix));
+  requireMatches(options, all);
+  return all.filter((prefix) => !resumed.has(prefix) && (lists.countOf(prefix) > 0 || !isSelected(except, prefix)));
 }
 
 /** An excepted sequence without rows isn't read at all, so every number that it has issued counts. */
@@ -155,7 +198,7 @@ function countUnchecked(known: readonly ListedDefinition[], reviews: readonly Re
 
 /** @param known definitions that were just read */
 async function reviewAll(
-  { client, options, isSkipping, lists, spools }: Job,
+  { client, options, isPaused, pauses, lists, spools }: Job,
   prefixes: readonly string[],
   known: readonly ListedDefinition[] = [],
 ): Promise<Review[]> {
@@ -169,7 +212,7 @@ async function reviewAll(
     progress?.numbers(count);
   };
   const downloader = connect(options, IMPORT_DEADLINE_MS);
-  const restoreId = isSkipping ? await findRestore(client) : undefined;
+  const restoreId = isPaused ? await findRestore(client) : undefined;
   const reader = await shareReads(client, known);
   const reviews = new Map<string, Review>();
   const review = async (prefix: string) => {
@@ -179,11 +222,13 @@ async function reviewAll(
       exportMonth,
       lists,
       spool,
-      isSkipping,
+      isPaused,
       restoreId,
       asOf,
       onRead,
-      isExcepted: isExcepted(options.except ?? [], prefix),
+      isExcepted: isSelected(options.except ?? [], prefix),
+      isComplete: pauses !== undefined && isComplete(options, prefix),
+      gap: Math.max(pauses?.distance ?? 0, pauses?.gaps.get(prefix) ?? 0),
       partRows: PART_ROWS,
     };
     reviews.set(prefix, await reviewSequence(reader, prefix, settings));
@@ -215,9 +260,9 @@ async function eachSequence<Item>(
   for (const item of all) if (!isSmall(item)) await work(item);
 }
 
-/** Another run may have ended the skipping since this one began. */
-async function hasEndedMeanwhile({ client, isSkipping }: Job): Promise<boolean> {
-  if (!isSkipping) return false;
+/** Another run may have ended the pause since this one began. */
+async function hasEndedMeanwhile({ client, isPaused }: Job): Promise<boolean> {
+  if (!isPaused) return false;
   // Unlike a node's status, this is never out of date. Only a dry run may have a key that can't read it.
   const current = await unless(FORBIDDEN, client.call("getSkipping", {}));
   return !(current?.skipping ?? (await client.call("getCluster", {})).skipping !== undefined);
@@ -225,16 +270,16 @@ async function hasEndedMeanwhile({ client, isSkipping }: Job): Promise<boolean> 
 
 async function differenceFailure(job: Job, reviews: readonly Review[]): Promise<CommandFailure> {
   const hasEnded = await hasEndedMeanwhile(job);
-  const why = whyUnfinished(reviews, { isSkipping: job.isSkipping && !hasEnded });
+  const why = whyUnfinished(reviews, { isPaused: job.isPaused && !hasEnded, resumesAlone: job.pauses !== undefined });
   return new CommandFailure(exitCode.conflict, hasEnded ? `${why} ${ENDED_MEANWHILE}` : why);
 }
 
 async function endDryRun(job: Job, reviews: readonly Review[]): Promise<void> {
-  const { report, isSkipping } = job;
+  const { report, isPaused } = job;
   const repairs = describeRepairs(reviews);
   const differs = reviews.some(({ differences }) => !differences.isEmpty);
   // A cluster that wasn't restored has lost nothing, so whatever a restore would write is a fault of the lists.
-  const isWrong = !isSkipping && repairs !== "";
+  const isWrong = !isPaused && repairs !== "";
   const agreed = repairs === "" ? report.agreement : `Without --dry-run, this would ${repairs}.`;
   report.end({
     verdict: `Nothing was changed.${differs || isWrong ? "" : ` ${agreed}`}`,
@@ -246,25 +291,29 @@ async function endDryRun(job: Job, reviews: readonly Review[]): Promise<void> {
   if (differs) throw await differenceFailure(job, reviews);
 }
 
-async function finish(job: Job, planned: readonly Review[]): Promise<void> {
-  const { client, options, report } = job;
+async function finish(job: Job, planned: readonly Review[], resumptions: readonly Resumption[]): Promise<void> {
+  const { client, options, pauses, report } = job;
   const repairs = describeRepairs(planned);
   const mayEnd = !options.keepPaused && planned.every(({ differences }) => differences.isEmpty);
-  if (!options.yes && (repairs !== "" || mayEnd)) {
-    const steps = [repairs, mayEnd && "end the skipping"].filter(Boolean).join(", and then ");
-    report.beforeQuestion();
-    if (!isInteractive()) throw new CommandFailure(exitCode.usage, `nothing was changed: pass --yes to ${steps}`);
-    await requireYes(`${steps[0]?.toUpperCase()}${steps.slice(1)}?`, "nothing was changed");
-  }
+  const ending = describeResumptions(resumptions) || (mayEnd && "end the pause");
+  await confirm(job, [repairs, ending].filter(Boolean).join(", and then "));
   const reviews = repairs === "" ? planned : await repairAll(job, planned);
-  if (reviews.some(({ differences, repairs }) => !differences.isEmpty || !repairs.isEmpty)) {
+  // --yes also covers the sequences that only agree since the repairs.
+  const mayAdd = options.yes && pauses !== undefined && !options.keepPaused;
+  const rejections = await resumeAll(
+    job,
+    stillAgreeing(mayAdd ? planResumptions(pauses, reviews, options) : resumptions, reviews),
+  );
+  if (!reviews.every(agrees) || rejections.length > 0) {
     report.end({});
-    throw await differenceFailure(job, reviews);
+    throw rejections.length > 0
+      ? new CommandFailure(exitCode.conflict, rejections.join(". "))
+      : await differenceFailure(job, reviews);
   }
   if (!mayEnd && (await hasEndedMeanwhile(job)))
     return report.end({ verdict: `${report.agreement} ${ENDED_MEANWHILE}` });
   if (options.keepPaused) {
-    const next = "The skipping goes on: run this again without --keep-paused to end it.";
+    const next = "The pause goes on: run this again without --keep-paused to end it.";
     return report.end({ verdict: `${report.agreement} ${next}` });
   }
   if (!options.yes && !mayEnd) {
@@ -273,7 +322,32 @@ async function finish(job: Job, planned: readonly Review[]): Promise<void> {
   }
   const request = { reason: auditReason(job), client_id: options.clientId };
   await client.call("endSkipping", request, { repeatability: "idempotent" });
-  report.end({ hasEnded: true, verdict: `${report.agreement} The skipping has ended.` });
+  report.end({ hasEnded: true, verdict: `${report.agreement} The pause has ended.` });
+}
+
+async function confirm({ options, report }: Job, steps: string): Promise<void> {
+  if (options.yes || steps === "") return;
+  report.beforeQuestion();
+  if (!isInteractive()) throw new CommandFailure(exitCode.usage, `nothing was changed: pass --yes to ${steps}`);
+  await requireYes(`${steps[0]?.toUpperCase()}${steps.slice(1)}?`, "nothing was changed");
+}
+
+/** One sequence that the cluster rejects doesn't keep the others paused. @returns the rejections */
+async function resumeAll({ client, options, report }: Job, ready: readonly Resumption[]): Promise<readonly string[]> {
+  const rejections: string[] = [];
+  const outcomes = new Map<string, Resumption | undefined>();
+  const resumeOne = async (one: Resumption) => outcomes.set(one.prefix, await resume(client, one, options));
+  await eachSequence(
+    ready,
+    () => 0,
+    (one) => noteRejection(rejections, () => resumeOne(one), `${one.prefix} stays paused: `),
+  );
+  const prefixes = ready.map(({ prefix }) => prefix).filter((prefix) => outcomes.has(prefix));
+  report.resumed(
+    prefixes.flatMap((prefix) => outcomes.get(prefix) ?? []),
+    prefixes.filter((prefix) => outcomes.get(prefix) === undefined),
+  );
+  return rejections;
 }
 
 /** Keeps the reason within the API's limit, however many sequences are excepted. */

@@ -56,7 +56,11 @@ export function describeAction(record: AuditEntry): string {
     case "restoreNoted":
       return "cluster restored";
     case "skippingEnded":
-      return "new series no longer skip the restore's safety distance";
+      return "the pause after the restore ended";
+    case "sequenceResumed":
+      return record.count
+        ? `resumed after a restore; each counter skips up to ${record.count}`
+        : "resumed after a restore";
     case "settingsChanged":
       return "cluster settings changed";
     case "clockSetBack":

@@ -8,13 +8,16 @@ import { rendererAt } from "../match-numbers.js";
 import type { ListRow } from "./application-lists.js";
 import { countPassed, type NewSeries, type Repaired } from "./repairs.js";
 
-/** Describes each series whose new rows would move its counter past numbers that are neither skipped nor listed. */
-export async function findJumps(client: Api, sequence: Repaired): Promise<readonly string[]> {
+/**
+ * Describes each series whose new rows would move its counter past numbers that are neither skipped nor listed.
+ * @param unlistedMax that many are accepted, because the safety distance would skip them anyway
+ */
+export async function findJumps(client: Api, sequence: Repaired, unlistedMax: number): Promise<readonly string[]> {
   const [definition] = sequence.target.formats;
   const passed = await countPassed(client, sequence);
   return sequence.repairs.newSeries.flatMap((series) => {
     const jump = findJump(definition, series, passed.get(series.key) ?? 0);
-    if (jump === undefined) return [];
+    if (jump === undefined || jump.unlisted <= unlistedMax) return [];
     const [fullNumber, , , , line] = jump.row;
     const unlisted = jump.unlisted === 1 ? "1 number that is" : `${jump.unlisted} numbers that are`;
     return [

@@ -230,7 +230,11 @@ export async function repair(client: Api, sequence: Repaired, author: Sender["au
   }
   for (const rows of repairs.changes("redate")) {
     const changes = rows.map(([firstFullNumber, date]) => ({ firstFullNumber, listedDates: [date] }));
-    await noteRejection(remarks.problems, () => sendCorrections(prefix, changes, sender));
+    await noteRejection(
+      remarks.warnings,
+      () => sendCorrections(prefix, changes, sender),
+      "Warning: a date is rejected: ",
+    );
   }
   return remarks;
 }

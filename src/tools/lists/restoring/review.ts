@@ -1,5 +1,6 @@
 // Compares one sequence with the applications' lists, and sorts what differs into repairs and other differences.
 
+import { whyIncomplete } from "../../../lib/restore-rule.js";
 import { dateFits } from "../../../sequence/public/formats.js";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
@@ -25,9 +26,13 @@ export const PART_ROWS = 100_000;
 
 export interface ReviewOptions extends CompareOptions {
   readonly spool: Spool<Repair>;
-  readonly isSkipping: boolean;
+  readonly isPaused: boolean;
   /** The lists need not have all of this sequence's numbers. */
   readonly isExcepted: boolean;
+  /** The operator vouches that they have all, so that the sequence will skip nothing. */
+  readonly isComplete?: boolean;
+  /** How many numbers each counter will skip otherwise. */
+  readonly gap?: number;
 }
 
 export interface Review {
@@ -42,6 +47,8 @@ export interface Review {
   awaited: number;
   repairs: Repairs;
   readonly differences: Differences;
+  /** The differences that can't make a number repeat, and keep nothing paused: wrong dates, and voids that came too late. */
+  readonly harmless: Differences;
   readonly warnings: string[];
   /** Absent if the sequence couldn't be compared, or must not be repaired. */
   sequence?: Repaired;
@@ -57,9 +64,11 @@ export async function reviewSequence(client: Api, prefix: string, options: Revie
     awaited: 0,
     repairs: new Repairs(prefix, options.spool, options.partRows),
     differences: new Differences(),
+    harmless: new Differences(),
     warnings: [],
   };
   const { repairs, differences, warnings } = review;
+  const unlistedMax = options.isComplete ? 0 : (options.gap ?? 0);
   await noteRejection(differences.problems, async () => {
     const { wholeTrail, ...sequence } = await openSequence(client, repairs, options);
     const { config } = sequence.target;
@@ -74,17 +83,34 @@ export async function reviewSequence(client: Api, prefix: string, options: Revie
     for await (const part of parts) sort(part);
     if (repairs.counts.import > 0) warnings.push(...creationLines(config), ...(await checkShared(client, config)));
     // A cluster that wasn't restored rejects imports for reasons that wouldn't apply after a restore.
-    if (options.isSkipping) await checkImports(client, sequence, { problems: differences.problems, warnings });
+    if (options.isPaused) await checkImports(client, sequence, { problems: differences.problems, warnings });
     // This call can't be saved: an import from before 0.12.0 may be in neither the trail nor the whole cluster's list.
     const unfinished = config.version === 0 ? [] : await readUnfinished(client, { prefix });
     if (repairs.counts.import === 0) warnings.push(...unfinishedLines(unfinished.filter(({ skipped }) => !skipped)));
-    const jumps = options.isSkipping ? await findJumps(client, sequence) : [];
+    if (options.isComplete) differences.problems.push(...(await checkComplete(client, repairs)));
+    const jumps = options.isPaused ? await findJumps(client, sequence, unlistedMax) : [];
     differences.problems.push(...jumps);
     // A list with such a row may be the wrong one altogether, so its voids and dates aren't trusted either.
     if (jumps.length > 0) review.repairs = new Repairs(prefix, options.spool, options.partRows);
     else review.sequence = sequence;
   });
   return review;
+}
+
+/** Whether the sequence may resume. Repairs that are left after the second comparison were rejected. */
+export function agrees({ differences, repairs: { counts } }: Review): boolean {
+  return differences.isEmpty && counts.import + counts.void === 0;
+}
+
+/** @returns why the cluster wouldn't resume the sequence as complete, even after the imports */
+async function checkComplete(client: Api, { prefix, newSeries }: Repairs): Promise<readonly string[]> {
+  const known = await client.call("getIncompleteness", { prefix });
+  const imported = new Map(newSeries.map(({ key, highest }) => [key, highest.counter]));
+  const lacking = known.lacking.filter((one) => one.counter > (imported.get(`${one.period}/${one.scope_key}`) ?? -1));
+  const why = whyIncomplete(prefix, { ...known, lacking });
+  return why === undefined
+    ? []
+    : [`${why}. Leave it out of --complete${known.used_by_shop ? "" : ", or export again"}`];
 }
 
 /** Also opens the trail of a sequence with few rows, because that often shows that other calls would find nothing. */
@@ -139,15 +165,20 @@ function repairer({ target, closings, repairs }: Repaired): (finding: Finding, r
     if (finding.kind === "unknown") return tryImport(finding, row);
     if (finding.kind === "date") return tryRedate(finding, row);
     if (finding.kind !== "void") return finding;
-    if (isClosed(row[1])) return { ...finding, reason: "its period is closed for good" };
+    if (isClosed(row[1]) || isClosed(finding.date)) return { ...finding, reason: "its period is closed for good" };
     return void repairs.addChange("void", { row });
   };
 }
 
 /** @returns a function that adds a part's findings to the review */
 function sorter(sequence: Repaired, review: Review, isExcepted: boolean): (part: ComparedPart) => void {
-  const { differences } = review;
+  const { differences, harmless } = review;
   const tryRepair = repairer(sequence);
+  const add = (finding: Finding, row: ListRow | undefined) => {
+    const left = row === undefined ? finding : tryRepair(finding, row);
+    // The only void that can't be repaired is one in a period that is closed for good.
+    if (left !== undefined) (left.kind === "date" || left.kind === "void" ? harmless : differences).add(left);
+  };
   return (part) => {
     const findings = part.findings.filter(({ kind }) => !isExcepted || kind !== "absent");
     // If the rows of a number contradict each other or name another document, nothing that they say is trusted.
@@ -156,8 +187,7 @@ function sorter(sequence: Repaired, review: Review, isExcepted: boolean): (part:
     for (const finding of findings) {
       const row = rows.get(finding.firstFullNumber);
       if (disputed.has(finding.firstFullNumber) && !DISPUTES.includes(finding.kind)) continue;
-      const left = row === undefined ? finding : tryRepair(finding, row);
-      if (left !== undefined) differences.add(left);
+      add(finding, row);
     }
     for (const series of part.absentSeries) {
       if (isExcepted) review.unchecked += series.count;

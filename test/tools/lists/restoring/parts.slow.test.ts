@@ -29,7 +29,7 @@ async function office(t: Test) {
     await lists.add(user.file(rows), "list");
     read.records = 0;
     const restoreId = await findRestore(client);
-    const options = { lists, spool, partRows, restoreId, isExcepted: false, isSkipping: true };
+    const options = { lists, spool, partRows, restoreId, isExcepted: false, isPaused: true };
     const found = await reviewSequence(client, "INV", { ...options, exportMonth: monthExport(connection, "INV") });
     const { repairs, differences, closedRows } = found;
     const kinds = differences.kinds.map(({ kind, count }) => [kind, count]);

@@ -50,7 +50,7 @@ async function reviewBothWays({ app, file }: Office) {
   await lists.add(file(ROWS.slice(0, 3)), "list");
   const review = async (client: Api) => {
     const exportMonth = monthExport(connection, "INV");
-    const options = { lists, spool: new Spool<Repair>(), partRows: PART_ROWS, isExcepted: false, isSkipping: false };
+    const options = { lists, spool: new Spool<Repair>(), partRows: PART_ROWS, isExcepted: false, isPaused: false };
     const found = await reviewSequence(client, "INV", { ...options, exportMonth });
     const { repairs, differences, warnings } = found;
     return { counts: repairs.counts, kinds: differences.kinds, problems: differences.problems, warnings };

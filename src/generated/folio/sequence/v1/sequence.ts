@@ -28,6 +28,8 @@ export interface Command {
     | { $case: "noteBackup"; value: NoteBackup }
     | { $case: "noteRestore"; value: NoteRestore }
     | { $case: "endSkipping"; value: EndSkipping }
+    | { $case: "pauseSequence"; value: PauseSequence }
+    | { $case: "resumeSequence"; value: ResumeSequence }
     | { $case: "explain"; value: Explain }
     | { $case: "changeTenant"; value: ChangeTenant }
     | { $case: "changeSettings"; value: ChangeSettings }
@@ -506,6 +508,8 @@ export interface Result {
     | { $case: "backupNoted"; value: BackupNoted }
     | { $case: "restoreNoted"; value: RestoreNoted }
     | { $case: "skippingEnded"; value: SkippingEnded }
+    | { $case: "sequencePaused"; value: SequencePaused }
+    | { $case: "sequenceResumed"; value: SequenceResumed }
     | { $case: "explained"; value: Explained }
     | { $case: "tenantChanged"; value: TenantChanged }
     | { $case: "settingsChanged"; value: SettingsChanged }
@@ -882,7 +886,11 @@ export interface StoredLedger {
     | undefined;
   /** Level 16, once a restore has moved a counter: `highest` and `latest_day` without its skips, and as they were then. */
   unskipped: Extent | undefined;
-  atRestore: Extent | undefined;
+  atRestore:
+    | Extent
+    | undefined;
+  /** Level 18: the entry that last resumed the sequence with complete lists. */
+  completeIndex: number;
 }
 
 export interface LastUse {
@@ -909,7 +917,11 @@ export interface CarriedCounter {
   version: number;
   isDormant: boolean;
   /** Level 16: set once Folio has issued numbers beyond the counter. */
-  tiedTo: TiedFormats | undefined;
+  tiedTo:
+    | TiedFormats
+    | undefined;
+  /** Level 18: it stands for the draws that a restore may have lost. */
+  isLost?: boolean | undefined;
 }
 
 export interface TiedFormats {
@@ -994,7 +1006,42 @@ export interface StoredSeries {
   listEnd: ListEnd | undefined;
   loweredVersion: number;
   /** Level 16: where a reset had left the counter before a restore moved it; -1 if no reset held it. */
-  resetBeforeSkip?: number | undefined;
+  resetBeforeSkip?:
+    | number
+    | undefined;
+  /** Level 18. */
+  deferredSkip: DeferredSkip | undefined;
+}
+
+/** Level 18: a restore's safety distance, which a series skips at its next draw. */
+export interface DeferredSkip {
+  /** The entry that recorded it. */
+  since: number;
+  /** The last counter to skip; -1: none. */
+  last: number;
+  /** The highest counter that the lost data is known to have issued; -1: none. */
+  issued: number;
+}
+
+/** The deferred skip of a series that doesn't exist yet. */
+export interface StoredDeferredSkip {
+  skip:
+    | DeferredSkip
+    | undefined;
+  /** The full scope key. The row's key only has a hash of a long one. */
+  scopeKey: string;
+  /** The last version of a sequence of this name that had been deleted by then; 0 if there was none. */
+  formerVersion: number;
+}
+
+/** Level 18: a sequence that is paused after a restore. */
+export interface StoredPause {
+  /** How far its deferred skips go; -1: it has none. */
+  highest: number;
+  /** Days since 1970-01-01. */
+  latestDay: number;
+  /** The most numbers that one of its counters would skip. */
+  gap: number;
 }
 
 /** Level 13: what happened to a series since a restore, while the cluster was skipping. */
@@ -1285,7 +1332,7 @@ export interface StoredFormat {
   separator: string;
 }
 
-/** Follows the resets of a restore or recovery. */
+/** The last command of a restore or recovery. */
 export interface NoteRestore {
   /** The ids of the clusters that this one continues. Field 1 is reserved for a prefix in all commands. */
   predecessors: string[];
@@ -1295,6 +1342,8 @@ export interface NoteRestore {
     | undefined;
   /** From level 10. */
   ends: HistoryEnd[];
+  /** Level 18: the sequences are paused, and their counters skip the distance after an import too. */
+  pauses?: boolean | undefined;
 }
 
 /** Where a cluster's history ended when a restore saw it. */
@@ -1331,6 +1380,38 @@ export interface SkippingEnded {
   wasSkipping: boolean;
 }
 
+/** Level 18: a restore or recovery pauses a sequence, and leaves skips to these counters' next draws. */
+export interface PauseSequence {
+  prefix: string;
+  counters: CounterSkip[];
+}
+
+export interface CounterSkip {
+  period: string;
+  scopeKey: string;
+  /** As in DeferredSkip. */
+  last: number;
+  issued: number;
+}
+
+export interface SequencePaused {
+}
+
+/** Level 18: ends a restore's pause for one sequence. */
+export interface ResumeSequence {
+  prefix: string;
+  reason: string;
+  /** The imported lists have every number that was issued, so the sequence skips nothing. */
+  isComplete: boolean;
+}
+
+export interface SequenceResumed {
+  /** False if it had resumed already. */
+  wasPaused: boolean;
+  /** The most numbers that one of its counters skips at its next draw. */
+  gap: number;
+}
+
 /** Suspends or resumes a tenant. */
 export interface ChangeTenant {
   /** Field 1 is reserved for a prefix in all commands. */
@@ -1350,6 +1431,15 @@ export interface StoredRestore {
   predecessors: string[];
   skips: RestoreSkip[];
   ends: HistoryEnd[];
+  /** Level 18: set until the pause has ended. */
+  pause: RestorePause | undefined;
+}
+
+export interface RestorePause {
+  /** The safety distance. */
+  distance: number;
+  /** Whether a sequence has resumed on its own. */
+  hasResumed: boolean;
 }
 
 function createBaseCommand(): Command {
@@ -1418,6 +1508,12 @@ export const Command: MessageFns<Command> = {
         break;
       case "endSkipping":
         EndSkipping.encode(message.body.value, writer.uint32(978).fork()).join();
+        break;
+      case "pauseSequence":
+        PauseSequence.encode(message.body.value, writer.uint32(986).fork()).join();
+        break;
+      case "resumeSequence":
+        ResumeSequence.encode(message.body.value, writer.uint32(994).fork()).join();
         break;
       case "explain":
         Explain.encode(message.body.value, writer.uint32(1042).fork()).join();
@@ -1603,6 +1699,22 @@ export const Command: MessageFns<Command> = {
             }
 
             message.body = { $case: "endSkipping", value: EndSkipping.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 123: {
+            if (tag !== 986) {
+              break;
+            }
+
+            message.body = { $case: "pauseSequence", value: PauseSequence.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 124: {
+            if (tag !== 994) {
+              break;
+            }
+
+            message.body = { $case: "resumeSequence", value: ResumeSequence.decode(reader, reader.uint32()) };
             continue;
           }
           case 130: {
@@ -5329,6 +5441,12 @@ export const Result: MessageFns<Result> = {
       case "skippingEnded":
         SkippingEnded.encode(message.body.value, writer.uint32(978).fork()).join();
         break;
+      case "sequencePaused":
+        SequencePaused.encode(message.body.value, writer.uint32(986).fork()).join();
+        break;
+      case "sequenceResumed":
+        SequenceResumed.encode(message.body.value, writer.uint32(994).fork()).join();
+        break;
       case "explained":
         Explained.encode(message.body.value, writer.uint32(1042).fork()).join();
         break;
@@ -5513,6 +5631,22 @@ export const Result: MessageFns<Result> = {
             }
 
             message.body = { $case: "skippingEnded", value: SkippingEnded.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 123: {
+            if (tag !== 986) {
+              break;
+            }
+
+            message.body = { $case: "sequencePaused", value: SequencePaused.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 124: {
+            if (tag !== 994) {
+              break;
+            }
+
+            message.body = { $case: "sequenceResumed", value: SequenceResumed.decode(reader, reader.uint32()) };
             continue;
           }
           case 130: {
@@ -8367,6 +8501,7 @@ function createBaseStoredLedger(): StoredLedger {
     lastUse: undefined,
     unskipped: undefined,
     atRestore: undefined,
+    completeIndex: 0,
   };
 }
 
@@ -8425,6 +8560,9 @@ export const StoredLedger: MessageFns<StoredLedger> = {
     }
     if (message.atRestore !== undefined) {
       Extent.encode(message.atRestore, writer.uint32(202).fork()).join();
+    }
+    if (message.completeIndex !== 0) {
+      writer.uint32(208).uint64(message.completeIndex);
     }
     return writer;
   },
@@ -8586,6 +8724,14 @@ export const StoredLedger: MessageFns<StoredLedger> = {
             message.atRestore = Extent.decode(reader, reader.uint32());
             continue;
           }
+          case 26: {
+            if (tag !== 208) {
+              break;
+            }
+
+            message.completeIndex = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8736,7 +8882,16 @@ export const Extent: MessageFns<Extent> = {
 };
 
 function createBaseCarriedCounter(): CarriedCounter {
-  return { counter: 0, firstDay: 0, lastDay: 0, identity: "", version: 0, isDormant: false, tiedTo: undefined };
+  return {
+    counter: 0,
+    firstDay: 0,
+    lastDay: 0,
+    identity: "",
+    version: 0,
+    isDormant: false,
+    tiedTo: undefined,
+    isLost: undefined,
+  };
 }
 
 export const CarriedCounter: MessageFns<CarriedCounter> = {
@@ -8761,6 +8916,9 @@ export const CarriedCounter: MessageFns<CarriedCounter> = {
     }
     if (message.tiedTo !== undefined) {
       TiedFormats.encode(message.tiedTo, writer.uint32(58).fork()).join();
+    }
+    if (message.isLost !== undefined) {
+      writer.uint32(64).bool(message.isLost);
     }
     return writer;
   },
@@ -8832,6 +8990,14 @@ export const CarriedCounter: MessageFns<CarriedCounter> = {
             }
 
             message.tiedTo = TiedFormats.decode(reader, reader.uint32());
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.isLost = reader.bool();
             continue;
           }
         }
@@ -9230,6 +9396,7 @@ function createBaseStoredSeries(): StoredSeries {
     listEnd: undefined,
     loweredVersion: 0,
     resetBeforeSkip: undefined,
+    deferredSkip: undefined,
   };
 }
 
@@ -9315,6 +9482,9 @@ export const StoredSeries: MessageFns<StoredSeries> = {
     }
     if (message.resetBeforeSkip !== undefined) {
       writer.uint32(1208).sint64(message.resetBeforeSkip);
+    }
+    if (message.deferredSkip !== undefined) {
+      DeferredSkip.encode(message.deferredSkip, writer.uint32(1218).fork()).join();
     }
     return writer;
   },
@@ -9546,6 +9716,218 @@ export const StoredSeries: MessageFns<StoredSeries> = {
             }
 
             message.resetBeforeSkip = longToNumber(reader.sint64());
+            continue;
+          }
+          case 152: {
+            if (tag !== 1218) {
+              break;
+            }
+
+            message.deferredSkip = DeferredSkip.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDeferredSkip(): DeferredSkip {
+  return { since: 0, last: 0, issued: 0 };
+}
+
+export const DeferredSkip: MessageFns<DeferredSkip> = {
+  encode(message: DeferredSkip, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.since !== 0) {
+      writer.uint32(8).uint64(message.since);
+    }
+    if (message.last !== 0) {
+      writer.uint32(16).sint64(message.last);
+    }
+    if (message.issued !== 0) {
+      writer.uint32(24).sint64(message.issued);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DeferredSkip {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDeferredSkip();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.since = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.last = longToNumber(reader.sint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.issued = longToNumber(reader.sint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredDeferredSkip(): StoredDeferredSkip {
+  return { skip: undefined, scopeKey: "", formerVersion: 0 };
+}
+
+export const StoredDeferredSkip: MessageFns<StoredDeferredSkip> = {
+  encode(message: StoredDeferredSkip, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.skip !== undefined) {
+      DeferredSkip.encode(message.skip, writer.uint32(10).fork()).join();
+    }
+    if (message.scopeKey !== "") {
+      writer.uint32(18).string(message.scopeKey);
+    }
+    if (message.formerVersion !== 0) {
+      writer.uint32(24).uint64(message.formerVersion);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredDeferredSkip {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredDeferredSkip();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.skip = DeferredSkip.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.scopeKey = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.formerVersion = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredPause(): StoredPause {
+  return { highest: 0, latestDay: 0, gap: 0 };
+}
+
+export const StoredPause: MessageFns<StoredPause> = {
+  encode(message: StoredPause, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.highest !== 0) {
+      writer.uint32(8).sint64(message.highest);
+    }
+    if (message.latestDay !== 0) {
+      writer.uint32(16).sint32(message.latestDay);
+    }
+    if (message.gap !== 0) {
+      writer.uint32(24).uint64(message.gap);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredPause {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredPause();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.highest = longToNumber(reader.sint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.latestDay = reader.sint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.gap = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -11993,7 +12375,7 @@ export const StoredFormat: MessageFns<StoredFormat> = {
 };
 
 function createBaseNoteRestore(): NoteRestore {
-  return { predecessors: [], reason: "", skip: undefined, ends: [] };
+  return { predecessors: [], reason: "", skip: undefined, ends: [], pauses: undefined };
 }
 
 export const NoteRestore: MessageFns<NoteRestore> = {
@@ -12009,6 +12391,9 @@ export const NoteRestore: MessageFns<NoteRestore> = {
     }
     for (const v of message.ends) {
       HistoryEnd.encode(v!, writer.uint32(58).fork()).join();
+    }
+    if (message.pauses !== undefined) {
+      writer.uint32(64).bool(message.pauses);
     }
     return writer;
   },
@@ -12056,6 +12441,14 @@ export const NoteRestore: MessageFns<NoteRestore> = {
             }
 
             message.ends.push(HistoryEnd.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.pauses = reader.bool();
             continue;
           }
         }
@@ -12391,6 +12784,302 @@ export const SkippingEnded: MessageFns<SkippingEnded> = {
   },
 };
 
+function createBasePauseSequence(): PauseSequence {
+  return { prefix: "", counters: [] };
+}
+
+export const PauseSequence: MessageFns<PauseSequence> = {
+  encode(message: PauseSequence, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    for (const v of message.counters) {
+      CounterSkip.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PauseSequence {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePauseSequence();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.counters.push(CounterSkip.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCounterSkip(): CounterSkip {
+  return { period: "", scopeKey: "", last: 0, issued: 0 };
+}
+
+export const CounterSkip: MessageFns<CounterSkip> = {
+  encode(message: CounterSkip, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.period !== "") {
+      writer.uint32(10).string(message.period);
+    }
+    if (message.scopeKey !== "") {
+      writer.uint32(18).string(message.scopeKey);
+    }
+    if (message.last !== 0) {
+      writer.uint32(24).sint64(message.last);
+    }
+    if (message.issued !== 0) {
+      writer.uint32(32).sint64(message.issued);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CounterSkip {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCounterSkip();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.period = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.scopeKey = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.last = longToNumber(reader.sint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.issued = longToNumber(reader.sint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSequencePaused(): SequencePaused {
+  return {};
+}
+
+export const SequencePaused: MessageFns<SequencePaused> = {
+  encode(_: SequencePaused, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SequencePaused {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSequencePaused();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseResumeSequence(): ResumeSequence {
+  return { prefix: "", reason: "", isComplete: false };
+}
+
+export const ResumeSequence: MessageFns<ResumeSequence> = {
+  encode(message: ResumeSequence, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    if (message.isComplete !== false) {
+      writer.uint32(24).bool(message.isComplete);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResumeSequence {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResumeSequence();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isComplete = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSequenceResumed(): SequenceResumed {
+  return { wasPaused: false, gap: 0 };
+}
+
+export const SequenceResumed: MessageFns<SequenceResumed> = {
+  encode(message: SequenceResumed, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.wasPaused !== false) {
+      writer.uint32(8).bool(message.wasPaused);
+    }
+    if (message.gap !== 0) {
+      writer.uint32(16).uint64(message.gap);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SequenceResumed {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSequenceResumed();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.wasPaused = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.gap = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseChangeTenant(): ChangeTenant {
   return { tenant: "", suspended: false, reason: "" };
 }
@@ -12506,7 +13195,7 @@ export const TenantChanged: MessageFns<TenantChanged> = {
 };
 
 function createBaseStoredRestore(): StoredRestore {
-  return { time: 0, predecessors: [], skips: [], ends: [] };
+  return { time: 0, predecessors: [], skips: [], ends: [], pause: undefined };
 }
 
 export const StoredRestore: MessageFns<StoredRestore> = {
@@ -12522,6 +13211,9 @@ export const StoredRestore: MessageFns<StoredRestore> = {
     }
     for (const v of message.ends) {
       HistoryEnd.encode(v!, writer.uint32(50).fork()).join();
+    }
+    if (message.pause !== undefined) {
+      RestorePause.encode(message.pause, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -12569,6 +13261,71 @@ export const StoredRestore: MessageFns<StoredRestore> = {
             }
 
             message.ends.push(HistoryEnd.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.pause = RestorePause.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRestorePause(): RestorePause {
+  return { distance: 0, hasResumed: false };
+}
+
+export const RestorePause: MessageFns<RestorePause> = {
+  encode(message: RestorePause, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.distance !== 0) {
+      writer.uint32(8).uint64(message.distance);
+    }
+    if (message.hasResumed !== false) {
+      writer.uint32(16).bool(message.hasResumed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RestorePause {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRestorePause();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.distance = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.hasResumed = reader.bool();
             continue;
           }
         }

@@ -27,7 +27,10 @@ export interface PendingSkips {
  */
 export async function listPendingSkips(reading: Reading): Promise<PendingSkips> {
   const { tables } = reading;
-  if (!isSkipping(tables.restore())) return { isSkipping: false, counters: [], isMore: false };
+  const restore = tables.restore();
+  // From level 18 on, a counter's skip outlasts the pause, so ending that puts none at risk.
+  if (restore?.pause !== undefined) return { isSkipping: true, counters: [], isMore: false };
+  if (!isSkipping(restore)) return { isSkipping: false, counters: [], isMore: false };
   const found = new Map<string, SeriesRef>();
   let [rows, isMore] = [0, false];
   for await (const name of candidates(reading)) {

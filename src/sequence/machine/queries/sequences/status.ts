@@ -1,4 +1,4 @@
-import type { UnfinishedImport } from "../../../bounds/bounds.js";
+import { isPaused, type UnfinishedImport } from "../../../bounds/bounds.js";
 import type { CivilDate } from "../../../definition/civil-date.js";
 import type { Definition } from "../../../definition/definition.js";
 import { periodOf } from "../../../definition/period.js";
@@ -28,6 +28,8 @@ export interface Status {
   /** undefined if a draw for today would be refused. */
   readonly nextFullNumber: string | undefined;
   readonly refusal: NextRefusal | undefined;
+  /** A restore has paused the sequence. The next number ignores that, and may change before it resumes. */
+  readonly isPaused: boolean;
   /** How many numbers single draws can still get; undefined if there is no limit. */
   readonly remaining: number | undefined;
   /** Numbers drawn from all series of the sequence. */
@@ -68,6 +70,7 @@ function statusOf(reading: Reading, prospect: Prospect): Status {
     nextCounter,
     nextFullNumber: fullNumbers[0],
     refusal,
+    isPaused: isPaused(reading.tables, definition.prefix),
     remaining: use?.left,
     totalGenerated: ledger.issued,
     lastGenerated: ledger.lastGenerated,
@@ -84,7 +87,7 @@ export function previewNumbers(
   if (isAbsent(sequence)) return sequence;
   const upcoming = upcomingNumbers(reading.tables, { sequence, scope, date }, { count }, reading.commandContext());
   const period = periodOf(date ?? localDate(reading.now, sequence.definition.zoneTransitions), sequence.definition);
-  return { ...upcoming, period };
+  return { ...upcoming, period, isPaused: isPaused(reading.tables, prefix) };
 }
 
 /**

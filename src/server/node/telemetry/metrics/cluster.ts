@@ -64,7 +64,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
     healthy.set(cluster.hasQuorum ? 1 : 0);
     ready.set(cluster.ready ? 1 : 0);
     draws.set(Number(executesDraws(cluster)));
-    paused.set(Number(cluster.areDrawsPaused === true));
+    paused.set(Number(cluster.pause !== undefined));
     timeAhead.set(cluster.timeAheadMs / 1000);
     skew.set((cluster.clockSkewMs ?? 0) / 1000);
     backup.set((cluster.lastBackup?.time ?? 0) / 1000);
@@ -83,8 +83,8 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
   }
 }
 
-function executesDraws({ refusal, areDrawsPaused }: ClusterView): boolean {
-  return refusal === "" && areDrawsPaused !== true;
+function executesDraws({ refusal, pause }: ClusterView): boolean {
+  return refusal === "" && pause === undefined;
 }
 
 /** @returns the function that sets them */
