@@ -277,6 +277,8 @@ type SequenceStatus struct {
 	RefusalCode string
 	// The imports that haven't reached the end of their list, in any series of the sequence.
 	UnfinishedImports []UnfinishedImport
+	// Whether a restore has paused the sequence's draws. It then has no next counter or number.
+	Paused *bool
 }
 
 func sequenceStatusOf(message *sequentialid.GetStatusResponse) SequenceStatus {
@@ -301,6 +303,7 @@ func sequenceStatusOf(message *sequentialid.GetStatusResponse) SequenceStatus {
 		Refusal:           message.GetRefusal(),
 		RefusalCode:       message.GetRefusalCode(),
 		UnfinishedImports: each(message.GetUnfinishedImports(), unfinishedImportOf),
+		Paused:            message.Paused,
 	}
 }
 

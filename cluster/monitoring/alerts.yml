@@ -30,7 +30,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Draws are paused after a restore or recovery
-          description: Run folio finish-restore with your applications' lists.
+          description: >-
+            Run folio finish-restore with your applications' lists. Paused:
+            {{ range printf "max by (prefix) (sequence_paused{job='folio', cluster=%q, namespace=%q})" $labels.cluster $labels.namespace | query | sortByLabel "prefix" }}{{ .Labels.prefix }}, {{ else }}any sequence that folio doctor names, {{ end }}and all new sequences.
           runbook: docs/operations/alerts.md#foliodrawspaused
 
       # The last part finds a cluster whose nodes are all down while another cluster keeps `absent` from firing.

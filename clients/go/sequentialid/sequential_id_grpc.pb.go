@@ -90,8 +90,8 @@ type SequentialIDServiceClient interface {
 	// Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list (operators).
 	// It is rejected once a draw has skipped.
 	GiveUpImport(ctx context.Context, in *GiveUpImportRequest, opts ...grpc.CallOption) (*GiveUpImportResponse, error)
-	// Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
-	// missing from those lists can then repeat numbers.
+	// Ends a restore's pause (administrators). Each counter then skips the safety distance at its next draw. Import every
+	// application's numbers first: a site or tenant that began after the backup repeats those that you leave out.
 	EndSkipping(ctx context.Context, in *EndSkippingRequest, opts ...grpc.CallOption) (*EndSkippingResponse, error)
 	// Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
 	// resume on any node from the last `next`.
@@ -591,8 +591,8 @@ type SequentialIDServiceServer interface {
 	// Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list (operators).
 	// It is rejected once a draw has skipped.
 	GiveUpImport(context.Context, *GiveUpImportRequest) (*GiveUpImportResponse, error)
-	// Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
-	// missing from those lists can then repeat numbers.
+	// Ends a restore's pause (administrators). Each counter then skips the safety distance at its next draw. Import every
+	// application's numbers first: a site or tenant that began after the backup repeats those that you leave out.
 	EndSkipping(context.Context, *EndSkippingRequest) (*EndSkippingResponse, error)
 	// Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
 	// resume on any node from the last `next`.

@@ -209,6 +209,8 @@ export interface SequenceStatus {
   readonly refusalCode: string | undefined;
   /** The imports that haven't reached the end of their list, in any series of the sequence. */
   readonly unfinishedImports: readonly UnfinishedImport[];
+  /** Whether a restore has paused the sequence's draws. It then has no next counter or number. */
+  readonly paused?: boolean | undefined;
 }
 
 export function sequenceStatusOf(message: wire.GetStatusResponse): SequenceStatus {

@@ -591,6 +591,8 @@ export interface GetStatusResponse {
   refusal: string;
   /** The code of that error, such as EXHAUSTED. */
   refusalCode: string;
+  /** Whether a restore has paused the sequence's draws. It then has no next counter or number. */
+  paused?: boolean | undefined;
 }
 
 export interface ConfigInfo {
@@ -6595,6 +6597,7 @@ function createBaseGetStatusResponse(): GetStatusResponse {
     remaining: undefined,
     refusal: "",
     refusalCode: "",
+    paused: undefined,
   };
 }
 
@@ -6689,6 +6692,9 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
     }
     if (message.refusalCode !== "") {
       writer.uint32(258).string(message.refusalCode);
+    }
+    if (message.paused !== undefined) {
+      writer.uint32(264).bool(message.paused);
     }
     return writer;
   },
@@ -6866,6 +6872,14 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
             message.refusalCode = reader.string();
             continue;
           }
+          case 33: {
+            if (tag !== 264) {
+              break;
+            }
+
+            message.paused = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6915,6 +6929,7 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
       : undefined;
     message.refusal = object.refusal ?? "";
     message.refusalCode = object.refusalCode ?? "";
+    message.paused = object.paused ?? undefined;
     return message;
   },
 };

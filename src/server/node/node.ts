@@ -37,6 +37,7 @@ import { watchDraws, watchYearEnd } from "./tasks/warnings.js";
 import { registerClusterGauges } from "./telemetry/metrics/cluster.js";
 import { watchCpuWait } from "./telemetry/metrics/cpu-wait.js";
 import { fullDiskCheck, registerDiskGauges, registerStateGauges } from "./telemetry/metrics/disk.js";
+import { registerPauseGauge } from "./telemetry/metrics/pause.js";
 import { createMetrics, type NodeMetrics } from "./telemetry/metrics/registry.js";
 import {
   registerCertificateGauge,
@@ -228,6 +229,7 @@ function registerViews(
   { backend, host, sequence }: { backend: Backend; host: ReplicaHost; sequence: SequenceMachine },
 ): void {
   registerClusterGauges(registry, () => backend.cluster());
+  registerPauseGauge(registry, backend);
   registerKeyGauges(registry, () => sequence.idempotencyKeys(systemClock.wall()));
   registerCertificateGauge(registry, () => security.certificates());
   registerDiskGauges(registry, config.dataDir);

@@ -3,7 +3,7 @@ import { invariant } from "../../lib/assert.js";
 import { propertiesOf } from "../../lib/properties.js";
 import type { Api } from "../api-calls/calls.js";
 import { errorCode, unless } from "../api-calls/errors.js";
-import { checkLatest, type LatestCheck } from "./latest-number.js";
+import { checkLatest, isPaused, type LatestCheck } from "./latest-number.js";
 import type { NumberedRow, Page, WaitingRow } from "./read.js";
 import { isRejection } from "./rejections.js";
 import { type Drawn, PageTooLong } from "./save.js";
@@ -50,8 +50,10 @@ export class PageDraws {
     const work = async () => {
       for (const [prefix, ofSequence] of queue) {
         if (!this.#mayGoOn()) return;
-        await this.#drawSequence(prefix, ofSequence, latest.get(prefix)).catch((error: unknown) => {
+        await this.#drawSequence(prefix, ofSequence, latest.get(prefix)).catch(async (error: unknown) => {
           if (isRejection(error)) return this.#waits.setSequenceAside(prefix, error.message);
+          // One paused sequence must not hold up those that have resumed. If this call fails too, it is an outage.
+          if (errorCode(error) === "NOT_EXECUTED" && (await this.#setAsideIfPaused(prefix).catch(() => false))) return;
           this.outage ??= error;
           this.isComplete = false;
         });
@@ -65,9 +67,24 @@ export class PageDraws {
     return this.isComplete;
   }
 
+  /** @returns whether a restore has paused the sequence */
+  async #setAsideIfPaused(prefix: string): Promise<boolean> {
+    const paused = await isPaused(this.#folio, prefix);
+    if (paused) this.#waits.setPausedAside(prefix);
+    return paused;
+  }
+
   /** @throws RestError if Folio rejects the whole sequence */
   async #drawSequence(prefix: string, rows: readonly WaitingRow[], latest: NumberedRow | undefined): Promise<void> {
-    const disagreement = latest && (await checkLatest(this.#folio, prefix, latest, this.#check));
+    // The client repeats a paused draw until its deadline, so asking first is much quicker.
+    if (this.#waits.expectsPause && (await this.#setAsideIfPaused(prefix))) return;
+    const check = async () => latest && checkLatest(this.#folio, prefix, latest, this.#check);
+    let disagreement = await check();
+    if (disagreement !== undefined) {
+      // A paused sequence lacks its lost numbers. One that isn't paused may have got them and resumed since the check.
+      if (await this.#setAsideIfPaused(prefix)) return;
+      disagreement = await check();
+    }
     if (disagreement !== undefined) {
       return this.#waits.stopSequence(
         prefix,

@@ -6,7 +6,7 @@ import { checkGuard } from "./check-guard.js";
 import type { Database, Query } from "./database.js";
 import { checkExistence } from "./existence.js";
 import { missingIndexes } from "./indexes.js";
-import { checkLatest, type LatestCheck } from "./latest-number.js";
+import { checkLatest, isPaused, type LatestCheck } from "./latest-number.js";
 import type { Layout } from "./layout.js";
 import { findNumbersAhead } from "./numbers-ahead.js";
 import { isWaiting, type NumberedRow, readLatestNumbered } from "./read.js";
@@ -150,6 +150,14 @@ async function lookUp(
       return { ...found, would_stop: false, is_other_document: false, problem: hasWaiting ? refusal : null };
     }
     const { problem, causes, isOtherDocument } = disagreement;
+    if (await isPaused(folio, prefix)) {
+      return {
+        ...found,
+        would_stop: false,
+        is_other_document: false,
+        problem: "it is paused after a restore: run folio finish-restore first",
+      };
+    }
     // The report has its own, longer advice on unknown numbers.
     const text = isOtherDocument ? `${problem}. ${causes}` : problem;
     return { ...found, would_stop: true, is_other_document: isOtherDocument, problem: text };

@@ -2,6 +2,7 @@
 
 import { comparableDocument } from "../../sequence/public/names.js";
 import type { Api } from "../api-calls/calls.js";
+import { unless } from "../api-calls/errors.js";
 import type { FoundNumbers } from "../api-calls/responses.js";
 import type { NumberedRow } from "./read.js";
 import { isRejection } from "./rejections.js";
@@ -47,6 +48,13 @@ export async function checkLatest(
     causes: OTHER_DOCUMENT_CAUSES,
     isOtherDocument: true,
   };
+}
+
+/** Whether a restore has paused the sequence, so that an import may still bring back its latest number. */
+export async function isPaused(folio: Api, prefix: string): Promise<boolean> {
+  const status = await unless(["NOT_FOUND"], folio.call("getStatus", { prefix }));
+  // The restore may have lost the whole sequence.
+  return (status === undefined ? (await folio.call("getCluster", {})).draws_paused : status.paused) === true;
 }
 
 export async function isKnown(folio: Api, prefix: string, number: string): Promise<boolean> {

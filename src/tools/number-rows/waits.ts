@@ -5,6 +5,7 @@ import type { Backlog } from "./read.js";
 
 export const MINUTE_MS = 60_000;
 const RETRY_LOCKED_MS = 3000;
+const RETRY_PAUSED_MS = 5000;
 const NEVER_MS = Number.MAX_SAFE_INTEGER;
 /** If more causes than this are due in a minute, the rest share one line. */
 const LINES_PER_MINUTE = 20;
@@ -34,6 +35,7 @@ export class Waits {
   /** What has been logged in the minute that ends at `#minuteEndsAt`. */
   readonly #logged = new Set<string>();
   #minuteEndsAt = 0;
+  #pausedAt = Number.NEGATIVE_INFINITY;
   #unused: { count: number; readonly first: string } | undefined;
 
   /** @param now a monotonic clock, in ms */
@@ -57,6 +59,17 @@ export class Waits {
 
   setSequenceAside(prefix: string, reason: string): void {
     this.#cause(`sequence ${prefix}`, { reason: `Folio rejects ${prefix}: ${reason}`, retryMs: MINUTE_MS, prefix });
+  }
+
+  setPausedAside(prefix: string): void {
+    this.#pausedAt = this.#now();
+    const reason = `${prefix} is paused after a restore, until an administrator runs folio finish-restore`;
+    this.#cause(`paused ${prefix}`, { reason, retryMs: RETRY_PAUSED_MS, prefix });
+  }
+
+  /** Whether a sequence was paused in the last minute, so that it or others probably still are. */
+  get expectsPause(): boolean {
+    return this.#now() - this.#pausedAt < MINUTE_MS;
   }
 
   /** It never resumes. If two tables share a series, importing this one's numbers doesn't make it safe. */

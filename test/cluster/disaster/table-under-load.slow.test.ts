@@ -58,7 +58,7 @@ for (const round of withFurtherCases([1], [2, 3, 4, 5, 6, 7, 8, 9, 10])) {
     const list = join(books.folder, "billing.csv");
     writeFileSync(list, (await books.command("table", "list", "invoices")).stdout);
     const before = await numbered();
-    const stdout = /All lists agree with Folio\. \d+ numbers? w.* still waits?\. The skipping has ended/;
+    const stdout = /All lists agree with Folio\. \d+ numbers? w.* still waits?\. The pause has ended/;
     t.match(await books.command("finish-restore", list, "--yes", "-o", "table"), { code: 0, stdout });
 
     await Promise.all([stopSelling(), locked.unlock(), copy.stop()]);

@@ -19,6 +19,6 @@ export async function endPause(origin: string, key = ADMIN_KEY): Promise<void> {
 export function liftPause(): () => void {
   const { prototype } = DrawPause;
   const original = Object.getOwnPropertyDescriptors(prototype);
-  Object.defineProperties(prototype, { isPaused: { get: () => false }, letsPass: { value: () => true } });
+  Object.defineProperties(prototype, { letsPass: { value: () => true } });
   return () => void Object.defineProperties(prototype, original);
 }

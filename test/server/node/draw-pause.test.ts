@@ -19,73 +19,78 @@ async function restored(t: Test) {
   return world;
 }
 
-t.test("a restored node is ready, but draws nothing until the skipping has ended, and logs both", async (t) => {
+t.test("a restored node is ready, but draws nothing until the pause has ended, and logs both", async (t) => {
   const node = await (await restored(t)).start("new");
   await t.rejects(node.run(DRAW), PAUSED);
   await t.rejects(node.run({ ...DRAW, prefix: "NEW" }), PAUSED);
   await node.waitsWith(/^$/);
-  t.has(node.backend.cluster(), { ready: true, healthy: true, areDrawsPaused: true });
+  t.has(node.backend.cluster(), { ready: true, healthy: true, pause: { distance: 10 } });
   const logged = (text: string) => node.log.filter((line) => line.includes(text));
   await until(() => logged(DRAWS_PAUSED).length > 0);
 
   await node.run(END_SKIPPING);
   t.has(await node.run(DRAW), { ranges: [{ first: 14 }] });
-  t.has(node.backend.cluster(), { areDrawsPaused: false });
+  t.equal(node.backend.cluster().pause, undefined);
   await until(() => logged("draws have resumed").length > 0);
   t.match(logged(DRAWS_PAUSED), [/"level":"warn"/]);
 });
 
-t.test("a restore that starts no skipping pauses nothing", async (t) => {
+t.test("a restore with a distance of 0 pauses nothing", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "old", 3);
   const { stdout } = await world.restore(world.archive, "new", "--safety-distance", "0");
-  t.match(stdout, "nothing will pause");
+  t.match(stdout, "Nothing is paused");
   const node = await world.start("new");
   t.has(await node.run(DRAW), { ranges: [{ first: 4 }] });
   t.notMatch(node.log.join(), /paused|resumed/);
 });
 
 /** A pause over a node whose reads wait until the test ends them. */
-function waitingNode(known: { readonly isStarting: boolean; readonly isSkipping: boolean }) {
+function waitingNode(known: { readonly isStarting: boolean; readonly isPaused: boolean }) {
   const reads: ReadWaiter[] = [];
   const view = { refusal: "" } as ReturnType<Replica["view"]>;
   const read = (_deadlineMs: number, waiter: ReadWaiter) => void reads.push(waiter);
-  const machine = { isSkipping: known.isSkipping, takesNumbers: () => true };
+  let { isPaused } = known;
+  const machine = { isPaused: (prefix: string) => isPaused && prefix === "INV", takesNumbers: () => true };
   const pause = new DrawPause({ isStarting: known.isStarting, read, view: () => view }, machine);
   return {
     pause,
     view,
     draw: () => pause.proposeUnlessPaused(draw("INV"), 5000, async (restMs) => restMs),
-    catchUp: (isSkipping: boolean) => {
-      machine.isSkipping = isSkipping;
+    catchUp: (isPausedNow: boolean) => {
+      isPaused = isPausedNow;
       for (const waiter of reads) waiter.ready();
     },
     timeOut: () => reads.pop()?.fail("The read timed out."),
   };
 }
 
-t.test("a draw only waits on a node that is starting or skipping, and other commands never do", async (t) => {
-  const passes = (isStarting: boolean, isSkipping: boolean) =>
-    [draw("INV"), END_SKIPPING].map((command) => waitingNode({ isStarting, isSkipping }).pause.letsPass(command));
-  t.same(passes(false, false), [true, true]);
-  t.same(passes(true, false), [false, true]);
-  t.same(passes(false, true), [false, true]);
-});
+t.test(
+  "a draw only waits if its node is starting or its sequence is paused, and other commands never do",
+  async (t) => {
+    const passes = (isStarting: boolean, isPaused: boolean) =>
+      [draw("INV"), END_SKIPPING].map((command) => waitingNode({ isStarting, isPaused }).pause.letsPass(command));
+    t.same(passes(false, false), [true, true]);
+    t.same(passes(true, false), [false, true]);
+    t.same(passes(false, true), [false, true]);
+    t.equal(waitingNode({ isStarting: false, isPaused: true }).pause.letsPass(draw("RESUMED")), true);
+  },
+);
 
 t.test("a node that hasn't caught up decides after it has", async (t) => {
-  const empty = waitingNode({ isStarting: true, isSkipping: false });
+  const empty = waitingNode({ isStarting: true, isPaused: false });
   const rejected = empty.draw();
   empty.catchUp(true);
   await t.rejects(rejected, PAUSED);
 
-  const follower = waitingNode({ isStarting: false, isSkipping: true });
+  const follower = waitingNode({ isStarting: false, isPaused: true });
   const proposed = follower.draw();
   follower.catchUp(false);
   t.ok((await proposed) < 5000, "the wait counts against the deadline");
 });
 
 t.test("a node that can't catch up proposes nothing, and says why", async (t) => {
-  const node = waitingNode({ isStarting: true, isSkipping: false });
+  const node = waitingNode({ isStarting: true, isPaused: false });
   for (const refusal of ["", "No leader is known."]) {
     const drawing = node.draw();
     Object.assign(node.view, { refusal });

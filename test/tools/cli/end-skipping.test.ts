@@ -6,7 +6,7 @@ import { person } from "./harness/terminal-user.js";
 const END = "end-skipping --reason done";
 
 /**
- * Sets up a cluster just after a restore. In the backup, FE had drawn 101 and 102 from its range 101 to 103. The range
+ * Sets up a cluster that 0.24.0 has just restored. In the backup, FE had drawn 101 and 102 from its range 101 to 103. The range
  * 501 to 600 was added after the backup, so the restore lost it, and the operator has added it again.
  */
 async function restored(t: Test) {
@@ -15,7 +15,7 @@ async function restored(t: Test) {
   world.configured("FE", { template: "FE{SEQ}", start: 101, maximum: 103 });
   await backend.propose(batch("FE", 2));
   const { answer } = await backend.query(listRecords, { after: "", limit: 1, newestFirst: true, filter: {} }, "local");
-  // Do what a restore with a safety distance of 20 does: move the counters, and start skipping at the next log entry.
+  // Do what its restore with a safety distance of 20 does: move the counters, and start skipping at the next log entry.
   // `mayBeIssued` marks the skipped numbers as possibly issued by lost draws.
   const skip = { since: Number.parseInt(Object(answer).records[0].messageId, 10) + 1, distance: 20, lost: [] };
   // FE only moves to 103, because its range ends there.
@@ -30,14 +30,14 @@ t.test("at a terminal, end-skipping names the counters that could repeat numbers
   const { atTerminal, callRest } = await restored(t);
   t.match(await atTerminal(END, "n\n"), {
     code: 2,
-    stderr: /lost numbers:\n {2}FE\nEnd the skipping anyway.*import their/s,
+    stderr: /lost numbers:\n {2}FE\nEnd the pause anyway.*import their/s,
   });
   t.match((await callRest("GET", "/cluster/skipping")).body, { skipping: true, counters: [{ prefix: "FE" }] });
   t.match(await atTerminal(END, "y\n"), { code: 0 });
   t.same((await callRest("GET", "/cluster/skipping")).body, { skipping: false, counters: [], more: false });
 });
 
-t.test("a script needs --yes to end the skipping while a counter is at risk, and gets a warning", async (t) => {
+t.test("a script needs --yes to end the pause while a counter is at risk, and gets a warning", async (t) => {
   const { script } = await restored(t);
   t.match(await script(END), { code: 2, stderr: / {2}FE\n.*nothing was changed: pass --yes/s });
   const { code, stdout, stderr } = await script(`${END} --yes`);

@@ -285,6 +285,8 @@ class SequenceStatus:
     refusal_code: Optional[str] = None
     #: The imports that haven't reached the end of their list, in any series of the sequence.
     unfinished_imports: tuple[UnfinishedImport, ...] = ()
+    #: Whether a restore has paused the sequence's draws. It then has no next counter or number.
+    paused: Optional[bool] = False
 
 
 def sequence_status_of(message: wire.GetStatusResponse) -> SequenceStatus:
@@ -309,6 +311,7 @@ def sequence_status_of(message: wire.GetStatusResponse) -> SequenceStatus:
         refusal=message.refusal or None,
         refusal_code=message.refusal_code or None,
         unfinished_imports=tuple(map(unfinished_import_of, message.unfinished_imports)),
+        paused=message.paused if message.HasField("paused") else None,
     )
 
 

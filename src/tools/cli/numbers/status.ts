@@ -15,7 +15,7 @@ const STATUS_CSV = [
   "prefix", "current_counter", "next_counter", "next_full_number", "period", "total_generated", "released",
   "reserved", "remaining", "is_active", "last_generated", "version", "cluster_healthy", "served_by", "leader_id",
   "applied_index", "lag", "redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter",
-  "refusal", "refusal_code", "unfinished_imports",
+  "refusal", "refusal_code", "unfinished_imports", "paused",
 ];
 
 export function statusCommand() {

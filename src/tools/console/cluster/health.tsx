@@ -1,3 +1,4 @@
+import { describePaused } from "../../api-calls/paused-sequences.js";
 import type { Cluster } from "../../api-calls/responses.js";
 import { CallFailure } from "../api/connection.js";
 import { zonedClock } from "../format.js";
@@ -13,7 +14,7 @@ export function Health({ error }: { readonly error: Error | undefined }) {
     const needsKey = error instanceof CallFailure && error.needsKey;
     return <p class="health">{needsKey ? "A valid key is needed" : "The cluster's state is unknown"}</p>;
   }
-  const isStopped = isOutage(condition) || cluster?.draws_paused === true;
+  const isStopped = isOutage(condition) || isPausedFor(cluster, isTenantKey);
   const kind = isStopped ? "bad" : condition === "healthy" || isTenantKey ? "good" : "fair";
   const dot = <span class={`dot ${kind}`} aria-hidden="true" />;
   return isTenantKey ? (
@@ -50,7 +51,8 @@ function nodesText(nodes: Cluster["nodes"]): string {
 /** Says on every page that the cluster doesn't serve, and why. @param heardAt when a node last gave its status */
 export function OutageNotice({ heardAt }: { readonly heardAt: Date | undefined }) {
   const { cluster, condition, isTenantKey } = useShared();
-  if (!isOutage(condition)) return cluster?.draws_paused === true ? <PauseNotice /> : null;
+  if (!isOutage(condition))
+    return cluster && isPausedFor(cluster, isTenantKey) ? <PauseNotice cluster={cluster} /> : null;
   const [title, cause] =
     cluster === undefined || condition === "unreachable"
       ? ["No node responds.", silence(heardAt)]
@@ -67,13 +69,19 @@ export function OutageNotice({ heardAt }: { readonly heardAt: Date | undefined }
   );
 }
 
-function PauseNotice() {
+/** Once a tenant's own sequences have resumed, the pause of others is none of its concern. */
+function isPausedFor(cluster: Cluster | undefined, isTenantKey: boolean): boolean {
+  const { prefixes, more } = cluster?.paused_sequences ?? { prefixes: [], more: true };
+  return cluster?.draws_paused === true && (!isTenantKey || more || prefixes.length > 0);
+}
+
+function PauseNotice({ cluster }: { readonly cluster: Cluster }) {
   return (
     <div class="outage no-print" role="alert">
       <p class="outage-text">
-        <strong>Draws are paused.</strong> The cluster was restored or recovered, and issues no new numbers until an
-        administrator runs <code>folio finish-restore</code>. If the lost numbers are imported already,{" "}
-        <code>folio end-skipping</code> ends the pause too. Everything else works.
+        <strong>Draws are paused.</strong> The cluster was restored or recovered. The pause covers{" "}
+        {describePaused(cluster)}, until an administrator runs <code>folio finish-restore</code>. If the lost numbers
+        are imported already, <code>folio end-skipping</code> ends the pause too. Everything else works.
       </p>
     </div>
   );

@@ -1,8 +1,7 @@
 import type { Body } from "../../api-calls/responses.js";
 import { sentence } from "../format.js";
-import { useShared } from "../state.js";
 
-type Refused = Pick<Body<"getStatus">, "refusal" | "refusal_code">;
+type Refused = Pick<Body<"getStatus">, "refusal" | "refusal_code" | "paused">;
 
 /**
  * Why the sequence refuses draws, or undefined if it doesn't. A VALIDATION_ERROR doesn't count: it only means that the
@@ -14,9 +13,8 @@ export function refusalOf(status: Refused | undefined): string | undefined {
 
 export function RefusalNote({ status }: { readonly status: Body<"getStatus"> | undefined }) {
   const refusal = refusalOf(status);
-  const isPaused = useShared().cluster?.draws_paused === true;
   // A deactivated sequence has its own note, and so has the pause after a restore.
-  if (refusal === undefined || status?.is_active !== true || isPaused) return null;
+  if (refusal === undefined || status?.is_active !== true || status.paused) return null;
   return <p class="failure">{sentence(`Draws for today are refused: ${refusal}`)}</p>;
 }
 
@@ -24,6 +22,6 @@ export function RefusalNote({ status }: { readonly status: Body<"getStatus"> | u
 export function NoNextNumber({ status }: { readonly status: Refused | undefined }) {
   const refusal = refusalOf(status);
   // The page's notice explains the pause, so that each row needn't.
-  if (useShared().cluster?.draws_paused === true) return <span class="aside">none: draws are paused</span>;
+  if (status?.paused) return <span class="aside">none: draws are paused</span>;
   return <span class="aside">{refusal === undefined ? "none" : `none: ${refusal}`}</span>;
 }

@@ -106,7 +106,7 @@ t.test("a restore or recovery needs a safety distance, and with 0 it says what t
     t.match(await folio(words), { code: 2, stderr: /nothing was changed: add --safety-distance with more than/ });
     const { stdout } = await folio([...words, "--safety-distance", "0"]);
     t.match(stdout, RESTORE_RULE);
-    t.match(stdout, /nothing will pause/);
+    t.match(stdout, /Nothing is paused/);
     t.match(stdout, /needs a safety distance of at least 1: .* run this command again with a larger --safety-distance/);
     t.match(await folio([...words, "--safety-distance", "1"]), { code: 0 });
     const { node, restPort } = await soloNode(command.at(-1) ?? "", 1, "admin-key");

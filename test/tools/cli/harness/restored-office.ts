@@ -1,12 +1,14 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
+import type { Command } from "../../../../src/sequence/command.js";
+import { type PauseOptions, pauseSequences } from "../../../../src/sequence/machine/restore/pause-sequences.js";
 import { NOBODY } from "../../../sequence/world.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
 import { person } from "./terminal-user.js";
 
 export const HEADER = "full_number,document_date,document_ref,status,sequence,tenant";
-export const ENDED = { code: 0, stdout: /\nAll lists agree with Folio\. The skipping has ended\.\n$/ };
+export const ENDED = { code: 0, stdout: /\nAll lists agree with Folio\. The pause has ended\.\n$/ };
 
 /** The row of INV's number with this counter. Its document is d1, d2 and so on. */
 export function invoice(counter: number, { date = "2026-11-02", document = `d${counter}`, status = "valid" } = {}) {
@@ -44,14 +46,23 @@ export async function restoredOffice(t: Test) {
         if (drawn !== fullNumber) throw new Error(`drew ${drawn} for ${row}`);
       }
     },
-    /** Starts the skipping, as a restore does. Each counter then skips at its next draw. */
-    restore() {
-      const skip = { since: world.index + 1, distance: 1000, lost: [] };
-      world.apply({ kind: "noteRestore", provenance: NOBODY, predecessors: [], skip, reason: "restored" });
+    /** Treats the state as a backup, and restores it. @param known what an archive shows beyond it */
+    async restore({ distance = 1000, known = [] }: Partial<Pick<PauseOptions, "distance" | "known">> = {}) {
+      const node = {
+        machine: world.machine,
+        end: { index: world.index },
+        flush: () => world.flush(),
+        run: async (commands: readonly Command[]) => world.entry(commands).results,
+      };
+      const window = { from: world.time, to: world.time, now: world.time };
+      await pauseSequences(node, world.state, { distance, known, provenance: NOBODY, reason: "restored", window });
     },
     /** Runs the command in a script, with text as its output. */
     finish: (rows: readonly string[] | Buffer, ...options: string[]) =>
       script(["finish-restore", file(rows), "-o", "table", ...options]),
-    isSkipping: async () => (await callRest("GET", "/cluster/skipping")).body["skipping"],
+    /** The sequences that exist, and are paused. */
+    paused: async (): Promise<readonly string[]> =>
+      Object((await callRest("GET", "/cluster/paused")).body).sequences.map(({ prefix }: { prefix: string }) => prefix),
+    isPaused: async () => (await callRest("GET", "/cluster/skipping")).body["skipping"],
   };
 }

@@ -11,7 +11,7 @@ async function restored(t: Test) {
   const office = await restoredOffice(t);
   office.draw(invoices(1, 2));
   await office.folio("reset INV 102 --reason restored --yes");
-  office.restore();
+  await office.restore();
   return office;
 }
 
@@ -20,7 +20,7 @@ function rowsOf(prefix: string, counters: readonly number[]): readonly string[] 
 }
 
 t.test("a mistyped row writes nothing in its sequence, and only folio import overrides that", async (t) => {
-  const { finish, file, script, world, isSkipping } = await restored(t);
+  const { finish, file, script, world, isPaused } = await restored(t);
   world.configured("CN", PLAIN);
   const rows = [invoice(1, { status: "void" }), ...invoices(2, 3), invoice(4000)];
   const stdout =
@@ -30,7 +30,7 @@ t.test("a mistyped row writes nothing in its sequence, and only folio import ove
   t.match(await finish(rows, "--yes"), { code: 4, stdout });
   t.equal(world.index, index);
   t.match(await finish([...rows, ...rowsOf("CN", [1])], "--yes"), { code: 4, stdout: "Imported: 1. Voided: 0." });
-  t.equal(await isSkipping(), true);
+  t.equal(await isPaused(), true);
 
   const meant = file(Buffer.from("Number\nINV2026-4000\n"), "meant.csv");
   t.match(await script(["import", "INV", meant, "--write", "--reason", "lost"]), { code: 0 });
@@ -55,7 +55,7 @@ t.test("a jump is counted in each series' own steps and granted ranges", async (
   world.number("OLD", { documentRef: "OLD100" });
   await folio("config set GR --template {PREFIX}-{SEQ} --reset-rule never --start 1 --maximum 2");
   await folio("config add-range GR 501 503");
-  restore();
+  await restore();
   const check = (rows: readonly string[]) => finish([...rowsOf("OLD", [1, 3, 100]), ...rows], "--dry-run");
   t.match(await check([...rowsOf("TEN", [10, 20]), ...rowsOf("GR", [1, 2, 501])]), { code: 0 });
   t.match(await check(rowsOf("TEN", [10, 40])), { code: 4, stdout: /TEN-40 .* past 2 numbers .* be TEN-50/ });
@@ -67,7 +67,7 @@ t.test("with --except, the verdict and the audit trail say how many numbers were
   const { finish, draw, restore, world, folio, script, file } = await restoredOffice(t);
   world.configured("CN", PLAIN);
   draw([...invoices(1, 5), ...rowsOf("CN", [1, 2])]);
-  restore();
+  await restore();
   const except = ["--except", "*,*:*"];
   const json = await script(["finish-restore", file([]), ...except, "--dry-run"]);
   t.has(JSON.parse(json.stdout), { unchecked: 7 });
@@ -88,7 +88,7 @@ t.test("before it asks, it says which excepted counters would start again", asyn
   world.configured("POS", { template: "{SITE}-{SEQ}", resetRule: "never", scope: "site" });
   world.configured("TEST", PLAIN);
   world.configured("acme:BON", PLAIN);
-  restore();
+  await restore();
   const warned = async (except: string) => {
     const { stderr } = await atTerminal(["finish-restore", file([]), "--except", except, "-o", "json"], "n\n");
     return /would start again[^\n]*\n((?: {2}.*\n)+)(?:.*\n)*End the skipping\?/.exec(stderr)?.[1];
@@ -110,7 +110,7 @@ t.test("if another run ends the pause meanwhile, this one doesn't say that it go
     };
     const result = await finish(rows, "--yes", "--keep-paused");
     t.equal(result.code, code);
-    t.match(result.stdout + result.stderr, "The skipping was ended while this command ran");
+    t.match(result.stdout + result.stderr, "The pause was ended while this command ran");
     t.notMatch(result.stdout + result.stderr, /goes on|stay paused|folio end-skipping/);
   }
 });

@@ -9,7 +9,7 @@ const SHARED = { template: "{PREFIX}-{SEQ}", resetRule: "never", perTenant: true
 async function restored(t: Test) {
   const office = await restoredOffice(t);
   office.draw(invoices(1, 5));
-  office.restore();
+  await office.restore();
   return office;
 }
 
@@ -20,7 +20,7 @@ t.test("the preview shows the first and last new rows, and the counters that hav
 });
 
 t.test("a year, sequence, tenant or site that is in no list keeps the skipping going", async (t) => {
-  const { finish, draw, restore, world, isSkipping, folio } = await restoredOffice(t);
+  const { finish, draw, restore, world, isPaused, folio } = await restoredOffice(t);
   await folio("config set INV --any-date");
   world.configured("CN", SHARED);
   world.configured("POS", { template: "{SITE}-{SEQ}", resetRule: "never", scope: "site" });
@@ -32,7 +32,7 @@ t.test("a year, sequence, tenant or site that is in no list keeps the skipping g
   };
   draw(Object.values(lists).flat());
   for (const site of ["HQ", "MUC"]) world.number("POS", { scope: { site, partition: "", documentType: "" } });
-  restore();
+  await restore();
   const incomplete = [...lists.lastYear, ...lists.acme, "CN-2,2026-11-02,a2,valid,CN,acme", "HQ-1,,,valid,POS,"];
   const { code, stdout, stderr } = await finish(incomplete, "--yes");
   t.equal(code, 4);
@@ -50,9 +50,9 @@ t.test("a year, sequence, tenant or site that is in no list keeps the skipping g
     stdout: "--except TEST matches no sequence",
     stderr: "differ from Folio in globex:CN,",
   });
-  t.equal(await isSkipping(), true);
+  t.equal(await isPaused(), true);
   const result = await finish([...incomplete, invoice(4)], "--yes", "--except", "*,globex:*");
-  t.match(result, { code: 0, stdout: /5 numbers weren't checked\. The skipping has ended\.\n$/ });
+  t.match(result, { code: 0, stdout: /5 numbers weren't checked\. The pause has ended\.\n$/ });
   t.match(result.stdout, "Imported: 1.", "the rows of an excepted sequence are imported");
   t.match(await finish([], "--except", "acme:"), { code: 2, stderr: "expected sequences or patterns" });
 });
@@ -63,7 +63,7 @@ t.test("numbers of a period that is closed for good need no list, unlike those o
   draw([september, october]);
   await folio("periods close INV 2026-09 --hard --reason audited");
   await folio("periods close INV 2026-10 --reason booked");
-  restore();
+  await restore();
   t.match(await finish([], "--yes"), { code: 4, stdout: /1 in use, but in no list.*\n {4}INV2026-0002/ });
   t.match(await finish([invoice(1), october], "--yes"), { code: 4, stdout: "1 with a different date" });
   const voided = september.replace("valid", "void");
@@ -77,7 +77,7 @@ t.test("a period that was only closed for good after the restore still needs its
   draw([september, october]);
   await folio("periods close INV 2026-09 --hard --reason audited");
   await folio("periods close INV 2026-10 --reason booked");
-  restore();
+  await restore();
   await folio("periods close INV 2026 --hard --reason redone");
   t.match(await finish([], "--yes"), { code: 4, stdout: /1 in use, but in no list.*\n {4}INV2026-0002/ });
   t.match(await finish([october], "--yes"), ENDED, "September was closed before");
@@ -85,7 +85,7 @@ t.test("a period that was only closed for good after the restore still needs its
 });
 
 t.test("the skipping doesn't end if the question didn't say so", async (t) => {
-  const { atTerminal, file, isSkipping } = await restored(t);
+  const { atTerminal, file, isPaused } = await restored(t);
   // The preview rejects d5's new number, because it can't tell that the void frees that document.
   const list = file([...invoices(1, 4), invoice(5, { document: "", status: "void" }), invoice(6, { document: "d5" })]);
   t.match(await atTerminal(["finish-restore", list], "y\n"), {
@@ -93,7 +93,7 @@ t.test("the skipping doesn't end if the question didn't say so", async (t) => {
     stdout: "Imported: 1. Voided: 1.",
     stderr: /^Import 1 number and void 1\? .*the lists agree now.*run this again/s,
   });
-  t.equal(await isSkipping(), true);
+  t.equal(await isPaused(), true);
   t.match(await atTerminal(["finish-restore", list], "y\n"), ENDED);
 });
 
@@ -134,12 +134,12 @@ t.test("with --as-of, a dry run accepts lists from any moment since then", async
 });
 
 t.test("--keep-paused imports, and leaves the skipping to a later run", async (t) => {
-  const { script, file, isSkipping, world } = await restored(t);
+  const { script, file, isPaused, world } = await restored(t);
   const run = async (...options: string[]) =>
     JSON.parse((await script(["finish-restore", file(invoices(1, 7)), ...options])).stdout);
   const sequences = [{ prefix: "INV", rows: 7, to_import: 2, imported: 2, agrees: true }];
   t.has(await run("--yes", "--keep-paused"), { agrees: true, written: true, skipping_ended: false, sequences });
-  t.equal(await isSkipping(), true);
+  t.equal(await isPaused(), true);
   const { index } = world;
   t.has(await run("--yes"), { written: false, skipping_ended: true, sequences: [{ to_import: 0, imported: 0 }] });
   t.equal(world.index, index + 1, "the second run only ends the skipping");
@@ -168,7 +168,7 @@ t.test("a released number is voided if its row is void, and is a difference if i
   const { finish, draw, restore, folio } = await restoredOffice(t);
   draw(invoices(1, 2));
   await folio("release INV INV2026-0001 --reason unused");
-  restore();
+  await restore();
   t.match(await finish(invoices(1, 2), "--yes"), { code: 4, stdout: "1 released or void in Folio" });
   t.match(await finish([invoice(1, { status: "void" }), invoice(2)], "--yes"), ENDED);
   t.has((await folio("gaps INV")).gaps, [{ first_full_number: "INV2026-0001", state: "void" }]);
@@ -179,7 +179,7 @@ t.test("a lost tenant is created again, unless its id looks misspelt", async (t)
   world.configured("CN", SHARED);
   const acme = "CN-1,2026-11-02,a1,valid,CN,acme";
   draw([acme]);
-  restore();
+  await restore();
   t.match(await finish([acme, "CN-2,2026-11-02,a2,valid,CN,Acme"], "--yes"), { code: 4, stdout: "letter case" });
   t.match(await finish([acme, "CN-1,2026-11-02,g1,valid,CN,globex"], "--yes"), ENDED);
   t.equal(world.number("globex:CN"), "CN-2");
@@ -200,7 +200,7 @@ t.test("a number that was imported without a date belongs to the year in its tex
   const old = file(Buffer.from("Number\nINV2024-0001\nINV2025-0001\n"), "old.csv");
   t.match(await script(["import", "INV", old, "--write", "--reason", "old"]), { code: 0 });
   await folio("periods close INV 2024 --hard --reason audited");
-  restore();
+  await restore();
   t.match(await finish([], "--dry-run"), { code: 4, stdout: "1 in use, but in no list (1 of 2025)" });
 });
 
@@ -208,12 +208,12 @@ t.test("a run that fails after any of its writes is finished by the next", async
   const rows = [invoice(1, { status: "void" }), invoice(2, { date: "2026-11-03" }), ...invoices(3, 5)];
   rows.push(invoice(6, { status: "void" }));
   for (let writes = 0; writes < 5; writes++) {
-    const { finish, backend, folio, isSkipping, world } = await restored(t);
+    const { finish, backend, folio, isPaused, world } = await restored(t);
     const [{ propose }, limit] = [backend, world.index + writes];
     backend.propose = (...call) =>
       world.index < limit ? propose.apply(backend, call) : Promise.reject(new Error("down"));
     t.not((await finish(rows, "--yes")).code, 0);
-    t.equal(await isSkipping(), true);
+    t.equal(await isPaused(), true);
     backend.propose = propose;
     t.match(await finish(rows, "--yes"), ENDED, `after ${writes} writes`);
     t.equal((await folio("gaps INV --state void")).gaps.length, 2);
@@ -221,18 +221,18 @@ t.test("a run that fails after any of its writes is finished by the next", async
 });
 
 t.test("if a repair is rejected, the check finds that it is still needed", async (t) => {
-  const { finish, draw, restore, folio, isSkipping } = await restoredOffice(t);
+  const { finish, draw, restore, folio, isPaused } = await restoredOffice(t);
   draw([invoice(1, { date: "2026-09-30" }), invoice(2)]);
   await folio("periods close INV 2026-09 --hard --reason audited");
-  restore();
+  await restore();
   // Without a date, the preview can't tell that the number's period is closed.
   const rows = ["INV2026-0001,,d1,void,INV,", invoice(2, { status: "void" })];
   t.match(await finish(rows, "--yes"), { code: 4, stdout: /Voided: 1\..*1 to void.*a void is rejected: .*closed/s });
-  t.equal(await isSkipping(), true);
+  t.equal(await isPaused(), true);
 });
 
 t.test("a repair that is accepted, but doesn't make the lists agree, keeps the skipping going", async (t) => {
-  const { finish, backend, isSkipping } = await restored(t);
+  const { finish, backend, isPaused } = await restored(t);
   const { propose } = backend;
   // As if another operator had corrected the same date a moment later.
   backend.propose = (command, ...rest) =>
@@ -243,7 +243,7 @@ t.test("a repair that is accepted, but doesn't make the lists agree, keeps the s
     );
   const rows = [invoice(1, { date: "2026-11-03" }), ...invoices(2, 5)];
   t.match(await finish(rows, "--yes"), { code: 4, stdout: /Redated: 0\..*2026-11-09 becomes 2026-11-03/s });
-  t.equal(await isSkipping(), true);
+  t.equal(await isPaused(), true);
 });
 
 t.test("lists are read as editors save them", async (t) => {

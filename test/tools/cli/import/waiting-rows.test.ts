@@ -10,14 +10,14 @@ const waiting = (id: string, sequence = "INV", tenant = "", date = "") =>
 t.test("finish-restore accepts the numbers that were drawn for waiting rows, and counts them", async (t) => {
   const { finish, draw, restore, folio, file } = await restoredOffice(t);
   draw([...invoices(1, 3), invoice(4, { document: UUID })]);
-  restore();
+  await restore();
   const undrawable = [waiting("d8", "I N/V"), waiting("d9", "NEW", "acme"), waiting(""), waiting("x".repeat(300))];
   const rows = [invoice(1), waiting("d2"), invoice(3), waiting(UUID.toUpperCase()), invoice(5), ...undrawable];
   t.has(await folio(`finish-restore ${file(rows)} --dry-run`), {
     sequences: [{ prefix: "INV", rows: 3, drawn_for_waiting_rows: 2 }],
   });
   const stdout =
-    /3 rows, and 6 waiting.*All lists agree with Folio\. 2 numbers were drawn for rows that still wait\. The skipping has ended/s;
+    /3 rows, and 6 waiting.*All lists agree with Folio\. 2 numbers were drawn for rows that still wait\. The pause has ended/s;
   t.match(await finish(rows, "--yes"), { code: 0, stdout });
   t.has(await folio("next INV --document-ref d2"), { full_number: "INV2026-0002" });
 });
@@ -25,7 +25,7 @@ t.test("finish-restore accepts the numbers that were drawn for waiting rows, and
 t.test("a waiting row only accounts for one number, of its own id, sequence and tenant", async (t) => {
   const { finish, draw, restore, folio, world } = await restoredOffice(t);
   draw(invoices(1, 2));
-  restore();
+  await restore();
   for (const row of [waiting("d3"), waiting("d2", "CN"), waiting("d2", "INV", "acme")]) {
     t.match(await finish([invoice(1), row], "--yes"), { code: 4, stdout: "1 in use, but in no list" }, row);
   }

@@ -47,7 +47,7 @@ t.test("a list in parts has the same repairs and differences as a whole one", as
   await folio(`confirm ${id} --document-ref d27`);
   await folio("correct-date INV INV2026-0008 2026-10-08 --reason typo");
   await folio("void INV INV2026-0009 --reason spoilt");
-  restore();
+  await restore();
   const rows = [
     invoice(1, { status: "void" }),
     invoice(2, { date: "2026-10-02" }),
@@ -82,7 +82,7 @@ t.test("a list in parts has the same repairs and differences as a whole one", as
 t.test("the numbers that are in no list are all counted, although only the first are named", async (t) => {
   const { draw, restore, review } = await office(t);
   draw(invoices(1, 130));
-  restore();
+  await restore();
   const { differences } = await review([], PART_ROWS);
   t.same(differences.absentSeries, [{ period: "2026", scopeKey: "", count: 130 }]);
   t.same(
@@ -101,7 +101,7 @@ t.test("a long sequence's months that are closed for good aren't read", async (t
   await folio(`confirm ${id} --document-ref d53`);
   draw(invoices(54, 60));
   await folio("periods close INV 2026-09 --hard --reason audited");
-  restore();
+  await restore();
   const open = [october, ...invoices(53, 62)];
   const agreeing = { import: 2, void: 0, redate: 0, closedRows: 51, problems: [] };
   t.same((await review([...closed, late, ...open], FEW)).summary, agreeing);
@@ -122,7 +122,7 @@ t.test("a long sequence's lost rows aren't passed over if their month was closed
   const { draw, folio, restore, review } = await office(t);
   const rows = invoices(1, 8, { date: "2026-10-01" });
   draw(rows.slice(0, 6));
-  restore();
+  await restore();
   await folio("periods close INV 2026-10 --hard --reason redone");
   t.match((await review(rows, FEW)).summary, { import: 2, closedRows: 0, problems: [/import is rejected.*closed/] });
 });

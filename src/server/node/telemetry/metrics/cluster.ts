@@ -31,7 +31,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
   const healthy = gauge("raft_cluster_healthy", "1 if a leader is known and a quorum responded recently.");
   const ready = gauge("raft_node_ready", "1 if this node is ready to serve requests.");
   const draws = gauge("draws_possible", "1 if this node and its leader would execute a draw now.");
-  const paused = gauge("draws_paused", "1 if this node rejects draws until a restore is finished.");
+  const paused = gauge("draws_paused", "1 while a restore has paused the draws of any sequence.");
   const timeAhead = gauge("cluster_time_ahead_seconds", "How far the cluster's time is ahead of this node's clock.");
   const skew = gauge(
     "clock_skew_seconds",

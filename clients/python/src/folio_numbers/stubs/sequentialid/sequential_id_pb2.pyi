@@ -686,7 +686,7 @@ class GetStatusRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., consistency: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ...) -> None: ...
 
 class GetStatusResponse(_message.Message):
-    __slots__ = ["applied_index", "cluster_healthy", "config", "current_counter", "is_active", "lag", "last_generated", "leader_id", "next_counter", "next_full_number", "period", "prefix", "refusal", "refusal_code", "released", "remaining", "reserved", "served_by", "total_generated", "unfinished_imports"]
+    __slots__ = ["applied_index", "cluster_healthy", "config", "current_counter", "is_active", "lag", "last_generated", "leader_id", "next_counter", "next_full_number", "paused", "period", "prefix", "refusal", "refusal_code", "released", "remaining", "reserved", "served_by", "total_generated", "unfinished_imports"]
     APPLIED_INDEX_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_HEALTHY_FIELD_NUMBER: _ClassVar[int]
     CONFIG_FIELD_NUMBER: _ClassVar[int]
@@ -697,6 +697,7 @@ class GetStatusResponse(_message.Message):
     LEADER_ID_FIELD_NUMBER: _ClassVar[int]
     NEXT_COUNTER_FIELD_NUMBER: _ClassVar[int]
     NEXT_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    PAUSED_FIELD_NUMBER: _ClassVar[int]
     PERIOD_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REFUSAL_CODE_FIELD_NUMBER: _ClassVar[int]
@@ -717,6 +718,7 @@ class GetStatusResponse(_message.Message):
     leader_id: int
     next_counter: int
     next_full_number: str
+    paused: bool
     period: str
     prefix: str
     refusal: str
@@ -727,7 +729,7 @@ class GetStatusResponse(_message.Message):
     served_by: int
     total_generated: int
     unfinished_imports: _containers.RepeatedCompositeFieldContainer[UnfinishedImport]
-    def __init__(self, prefix: _Optional[str] = ..., current_counter: _Optional[int] = ..., is_active: bool = ..., last_generated: _Optional[str] = ..., total_generated: _Optional[int] = ..., config: _Optional[_Union[ConfigInfo, _Mapping]] = ..., next_counter: _Optional[int] = ..., next_full_number: _Optional[str] = ..., period: _Optional[str] = ..., cluster_healthy: bool = ..., served_by: _Optional[int] = ..., leader_id: _Optional[int] = ..., applied_index: _Optional[int] = ..., lag: _Optional[int] = ..., released: _Optional[int] = ..., reserved: _Optional[int] = ..., unfinished_imports: _Optional[_Iterable[_Union[UnfinishedImport, _Mapping]]] = ..., remaining: _Optional[int] = ..., refusal: _Optional[str] = ..., refusal_code: _Optional[str] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., current_counter: _Optional[int] = ..., is_active: bool = ..., last_generated: _Optional[str] = ..., total_generated: _Optional[int] = ..., config: _Optional[_Union[ConfigInfo, _Mapping]] = ..., next_counter: _Optional[int] = ..., next_full_number: _Optional[str] = ..., period: _Optional[str] = ..., cluster_healthy: bool = ..., served_by: _Optional[int] = ..., leader_id: _Optional[int] = ..., applied_index: _Optional[int] = ..., lag: _Optional[int] = ..., released: _Optional[int] = ..., reserved: _Optional[int] = ..., unfinished_imports: _Optional[_Iterable[_Union[UnfinishedImport, _Mapping]]] = ..., remaining: _Optional[int] = ..., refusal: _Optional[str] = ..., refusal_code: _Optional[str] = ..., paused: bool = ...) -> None: ...
 
 class GiveUpImportRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "generated_by", "last_full_number", "prefix", "reason"]

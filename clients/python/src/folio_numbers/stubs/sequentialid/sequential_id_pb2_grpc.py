@@ -438,8 +438,8 @@ class SequentialIDServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def EndSkipping(self, request, context):
-        """Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
-        missing from those lists can then repeat numbers.
+        """Ends a restore's pause (administrators). Each counter then skips the safety distance at its next draw. Import every
+        application's numbers first: a site or tenant that began after the backup repeats those that you leave out.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
