@@ -202,6 +202,7 @@ async function createArchiver(
     keepMs: config.archiveKeepDays * 24 * HOUR_MS,
     state,
     restore: () => sequence.tables.restore(),
+    hasResumed: () => sequence.hasResumed,
     clock: systemClock,
     timers: systemTimers,
     notice: (level, message, details = {}) => logger[level](details, fillPlaceholders(message, config)),

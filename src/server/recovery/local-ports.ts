@@ -1,6 +1,7 @@
 import { createReadStream } from "node:fs";
 import { realpath, stat } from "node:fs/promises";
 import { resolve } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
 import { ArchiveFailure, ChoiceNeeded } from "../../lib/recovery-errors.js";
 import { systemClock, systemRandomness } from "../../lib/system-clock.js";
 import { localFolders } from "../../raft/data-dir/local-folders.js";
@@ -31,6 +32,7 @@ export function localPorts(terminal: Terminal): RecoveryPorts {
     },
     holdsLevel: nodeEnvironment(process.env)["HOLD_LEVEL"] === "true",
     clock: systemClock,
+    wait,
     newClusterId: () => systemRandomness.id(),
     notice: terminal.notice,
     openArchive,

@@ -9,6 +9,7 @@ export interface RecoveryPorts {
   /** HOLD_LEVEL keeps the data readable for the previous version, as it does for a node. */
   readonly holdsLevel: boolean;
   readonly clock: Pick<Clock, "wall">;
+  wait(ms: number): Promise<void>;
   /** @returns 32 random hexadecimal digits */
   newClusterId(): string;
   /** Gives the operator a warning or hint. */

@@ -34,7 +34,7 @@ export const RAFT_WORDING: Wording = {
   leaderClockSkewed: () =>
     "The leader's clock is too far from the cluster's. No numbers are issued until it is corrected.",
   leaderStopped: () =>
-    "The leader accepts no requests, because the cluster may lack entries that an archive has. The leader's /ready says what to do.",
+    "The leader accepts no requests, because an archive shows that the cluster could repeat numbers. The leader's /ready says what to do.",
   clockAhead: ({ span }) =>
     `The cluster's clock is ${span} ahead of this node's, so new numbers get future dates. ` +
     "Correct the clocks on all nodes, then run `folio clock set-back`.",

@@ -1,6 +1,7 @@
 import { ChoiceNeeded } from "../../lib/recovery-errors.js";
 import { instantText } from "../../lib/time.js";
 import type { Stores } from "../../raft/offline.js";
+import { asDrillId } from "./archive/histories.js";
 import { describeNewCluster, type NewClusterReport, type StartingNode } from "./new-cluster.js";
 import type { RecoveryPorts } from "./ports.js";
 import type { RestorePoint } from "./rebuild/issued.js";
@@ -163,6 +164,7 @@ async function restoreInto(
   const isReplacing = request.replace !== undefined;
   await (isReplacing ? folders.requireUnused(dataDir) : folders.requireFillable(dataDir));
   await source.verify();
+  if (!request.drill) await source.requireStill();
   // Check the folder again, because verifying may have taken minutes.
   if (!isReplacing) await folders.requireFillable(dataDir);
   const { safetyDistance = 0 } = request;
@@ -227,7 +229,7 @@ type InStores = (run: (stores: Stores) => Promise<RestoreReport>) => Promise<Res
 async function prepare(
   ports: RecoveryPorts,
   source: Source,
-  { keepKeys, idDistance }: RestoreRequest,
+  { keepKeys, idDistance, drill }: RestoreRequest,
   {
     compared,
     ...distance
@@ -240,7 +242,7 @@ async function prepare(
       const cluster = {
         nodeId,
         address,
-        clusterId: ports.newClusterId(),
+        clusterId: drill ? asDrillId(ports.newClusterId()) : ports.newClusterId(),
         now: ports.clock.wall(),
         holdsLevel: ports.holdsLevel,
         keepsKeys: keepKeys === true,

@@ -1,9 +1,10 @@
-import { ArchiveFailure, ChoiceNeeded } from "../../lib/recovery-errors.js";
+import { ArchiveFailure, ChoiceNeeded, RecoveryRefused } from "../../lib/recovery-errors.js";
 import { instantText } from "../../lib/time.js";
 import { readSnapshotFile, SnapshotDamaged, type SnapshotHeader } from "../../raft/offline.js";
 import { isUrl } from "../config/parsers.js";
 import { type Archive, currentClusters } from "./archive/histories.js";
 import { ArchiveDamaged, type ArchiveTarget, describeFailure, readCatalog } from "./archive/layout.js";
+import { ARCHIVE_LIMITS } from "./archive/limits.js";
 import { mayBeStale, verifyBackup } from "./backup-folder.js";
 import type { RecoveryPorts } from "./ports.js";
 import { loadArchived } from "./rebuild/archived-log.js";
@@ -25,6 +26,8 @@ import {
 export interface Source {
   /** Verifies the source as far as possible without using disk space. @returns a file's description; undefined for an archive */
   verify(): Promise<BackupFacts | undefined>;
+  /** Watches an archive for a few seconds. @throws RecoveryRefused if a cluster is still writing to it */
+  requireStill(): Promise<void>;
   /** Runs a restore, and again on an earlier full backup if the newest turns out to be damaged. */
   load<Result>(run: (source: RestoreSource, file: string) => Promise<Result>): Promise<Result>;
   /** The chosen history's id and range; undefined for a file. */
@@ -92,6 +95,7 @@ function fileSource(ports: RecoveryPorts, file: string): Source {
   return {
     archive: undefined,
     verify: async () => describeBackup(file, await verify()),
+    requireStill: async () => undefined,
     load: (run) => run({ parts: readSnapshotFile(ports.files.read(file, "writing the new node's data")) }, file),
     later: (loaded) => readFromBackupTo(ports, loaded),
     close: () => undefined,
@@ -147,6 +151,7 @@ function archiveSource(ports: RecoveryPorts, location: string, chosen: ChosenHis
   return {
     archive: describeChoice(chosen),
     verify: async () => undefined,
+    requireStill: () => requireStill(ports, chosen),
     load: (run) =>
       loadArchived(target, restored, { cut, warn: notice }, (source, { key }) =>
         run(source, `${target.name}/${key}`),
@@ -162,6 +167,24 @@ function archiveSource(ports: RecoveryPorts, location: string, chosen: ChosenHis
     },
     close: () => target.close(),
   };
+}
+
+/**
+ * Compares positions, not times, so no clock matters. Every history counts, because the restored node would wait for
+ * any that goes further than the restore saw. An idle cluster goes unnoticed, and stops once its successor resumes.
+ */
+async function requireStill({ wait }: RecoveryPorts, { target, catalog }: Archive): Promise<void> {
+  await wait(ARCHIVE_LIMITS.growthWatchMs);
+  const endBefore = (id: string) => catalog.clusters.find((cluster) => cluster.id === id)?.end.index ?? 0;
+  const { clusters } = await readCatalog(target).catch((error: unknown) => {
+    throw new ArchiveFailure(`the archive ${target.name} can't be read: ${describeFailure(error)}`);
+  });
+  const growing = clusters.find(({ id, end }) => end.index > endBefore(id));
+  if (growing === undefined) return;
+  throw new RecoveryRefused(
+    `Nothing was changed: cluster ${growing.id} is still running and writing to ${target.name}, and two clusters would issue the same numbers. ` +
+      "Stop all of its nodes, and run this command again. To rehearse a restore while it runs, use --drill.",
+  );
 }
 
 function describeChoice({ target, asked: { id, end }, line }: ChosenHistory) {

@@ -115,6 +115,7 @@ t.test("a slow node startup doesn't count towards the timeout for archive reques
     keepMs: 0,
     state: { get: () => undefined },
     restore: () => undefined,
+    hasResumed: () => false,
     clock: { monotonic: () => now, wall: () => now },
     timers: { after: () => ({ cancel: () => undefined }) },
     notice: () => undefined,

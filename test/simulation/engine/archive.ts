@@ -99,6 +99,7 @@ export class SimulatedArchive {
       limits: { ...this.#plan.limits, ...SHORT_PAUSES },
       state,
       restore: () => undefined,
+      hasResumed: () => false,
       clock: node.time,
       timers: { after: (delayMs, callback) => node.time.after(delayMs, this.#draining(callback)) },
       notice: (level, message) => {

@@ -322,7 +322,7 @@ export class Health implements ApplyObserver {
       const { blockage = "", blockageKind = "" } = peers.statusOf(core.leader) ?? {};
       return reasonWith(blockageKind, blockage);
     }
-    // The leader rejects every node's commands if the cluster may have lost entries that an archive has.
+    // The leader rejects every node's commands if an archive shows that the cluster has lost entries, or was replaced.
     if (this.#context.gate.stopsPeers) return reasonFor("leaderStopped");
     return this.#skew.isSkewed
       ? reasonFor("leaderClockSkewed")

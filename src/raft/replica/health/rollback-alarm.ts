@@ -162,7 +162,9 @@ export class RollbackAlarm {
    * other voters agree with their own witnesses. The leader's archive setting is then the likely fault.
    */
   watch(core: RaftCore, now: number): void {
-    if (core.roleName !== "leader" || !this.#context.gate.stopsPeers) {
+    const { stopsPeers, staleness } = this.#context.gate;
+    // Another leader only helps if this one doubts the log. Any other cause to stop holds for every node.
+    if (core.roleName !== "leader" || !stopsPeers || staleness === "") {
       this.#handoverAt = undefined;
       return;
     }

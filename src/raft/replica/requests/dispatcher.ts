@@ -246,7 +246,7 @@ export class Dispatcher {
   }
 
   /**
-   * Rejects the forwarded commands, because the cluster may have lost entries (`Gate.stopsPeers`). Session registrations
+   * Rejects the forwarded commands, because the whole cluster must stop (`Gate.stopsPeers`). Session registrations
    * stay queued: they issue no numbers, and a starting node needs one.
    */
   rejectForStop(core: RaftCore): void {

@@ -1,3 +1,4 @@
+import { ARCHIVE } from "../../../lib/advice.js";
 import { invariant } from "../../../lib/assert.js";
 import type { Clock, Timer, Timers } from "../../../lib/clock.js";
 import { NO_REASON, type Reason, reasonWith } from "../../../raft/causes.js";
@@ -9,9 +10,10 @@ import { lostMajorityAdvice } from "../lost-majority.js";
 import { AppliedTimes } from "./applied-times.js";
 import { Backoff } from "./backoff.js";
 import { ArchiveGate, type GatedReplica } from "./gate.js";
-import type { RestoreRecord } from "./histories.js";
+import { isDrill, type RestoreRecord } from "./histories.js";
 import { describeFailure, hasBase } from "./layout.js";
 import { ARCHIVE_LIMITS, type ArchiveLimits } from "./limits.js";
+import { Lookout } from "./lookout.js";
 import type { Store } from "./store.js";
 import { Upkeep } from "./upkeep.js";
 import { WatchedStore } from "./watched-store.js";
@@ -22,6 +24,10 @@ const OUTAGE_FAILURES = 3;
 /** While the archive keeps a node from serving, the node rereads it after this share of the time that it has waited. */
 const WAIT_PAUSE_SHARE = 1 / 30;
 
+const DRILL_WRITES_NOTHING =
+  `This cluster is a drill, so it writes nothing to the archive ${ARCHIVE}, which is another cluster's. ` +
+  "Start it without BACKUP_TO, or with its own. If it should be production, restore again without --drill.";
+
 export interface ArchiverOptions {
   readonly nodeId: number;
   readonly target: Store;
@@ -29,6 +35,8 @@ export interface ArchiverOptions {
   readonly state: Pick<StateStore, "get">;
   /** The cluster's record of its restores and recoveries; undefined if there were none. */
   readonly restore: () => RestoreRecord | undefined;
+  /** Whether the cluster has resumed draws since its latest restore or recovery. */
+  readonly hasResumed: () => boolean;
   readonly clock: Clock;
   readonly timers: Pick<Timers, "after">;
   readonly notice: WriterOptions["notice"];
@@ -40,12 +48,13 @@ export type ArchivedReplica = GatedReplica & Pick<Replica, "isDistrusted" | "app
 /**
  * Connects a node to its archive (README.md in this folder). The leader writes to it, and no caller ever waits for
  * that. This class schedules the reads and writes, and reports their lag and problems. gate.ts judges what was read,
- * and upkeep.ts checks and prunes the archive.
+ * lookout.ts looks for a successor, and upkeep.ts checks and prunes the archive.
  */
 export class Archiver {
   readonly #options: ArchiverOptions & { readonly target: WatchedStore };
   readonly #limits: ArchiveLimits;
   readonly #gate: ArchiveGate;
+  readonly #lookout: Lookout;
   readonly #upkeep: Upkeep;
   #replica: ArchivedReplica | undefined;
   #timer: Timer | undefined;
@@ -74,9 +83,11 @@ export class Archiver {
       lastFailure: () => this.#steps.failure || this.#upkeep.checks.failure,
       damaged: (what) => this.#upkeep.damaged(what),
     });
+    this.#lookout = new Lookout({ ...shared, gate: this.#gate });
     this.#upkeep = new Upkeep({
       ...shared,
       gate: this.#gate,
+      lookout: this.#lookout,
       steps: this.#steps,
       writer: () => this.#writer,
       mayWrite: () => this.#mayWrite,
@@ -165,7 +176,13 @@ export class Archiver {
     // Never write during a rollback alarm. If the network share is unmounted, the node would write to the empty mount
     // point, find that those objects match its log, and end the alarm by mistake.
     const isAlarmed = this.#replica?.alarm.heardAt !== undefined;
-    return isAgreed && !isAlarmed && !this.#isStopped && this.#replica?.isDistrusted === false;
+    return isAgreed && !isAlarmed && !this.#isStrayDrill && !this.#isStopped && this.#replica?.isDistrusted === false;
+  }
+
+  /** Whether this is a drill with another cluster's BACKUP_TO. Its objects would make that cluster wait at a restart. */
+  get #isStrayDrill(): boolean {
+    const { clusterId = "" } = this.#replica ?? {};
+    return isDrill(clusterId) && (this.#gate.seen?.catalog.clusters ?? []).some(({ id }) => id !== clusterId);
   }
 
   #problem(): Reason | undefined {
@@ -176,6 +193,7 @@ export class Archiver {
       const isStuck = this.#options.clock.monotonic() - this.#gate.progressAt >= this.#limits.holdMs;
       if (verdict.kind !== "behind" || isStuck) return reasonWith(closure.kind, closure.reason);
     }
+    if (this.#isStrayDrill) return reasonWith("archiveForeign", DRILL_WRITES_NOTHING);
     const failure = this.#gate.failure;
     const failing = (text: string) => reasonWith("archiveFailing", text);
     if (this.#gate.seen === undefined) {
@@ -228,7 +246,7 @@ export class Archiver {
 
   #tick(): void {
     const { clock, timers } = this.#options;
-    const { gateIntervalMs, writeIntervalMs, pauseMaxMs, startPauseMaxMs } = this.#limits;
+    const { gateIntervalMs, writeIntervalMs } = this.#limits;
     const { core, appliedIndex: index = 0 } = this.#replica ?? {};
     if (core !== undefined && core.term !== this.#term.term)
       this.#term = { term: core.term, index, at: clock.monotonic() };
@@ -242,7 +260,20 @@ export class Archiver {
     this.#upkeep.checkIfDue();
     // A leader that has just stepped down writes its last entries now, even during a backoff.
     const hasSteppedDown = this.#writer !== undefined && this.#replica?.isLeader !== true;
-    if (!this.#steps.isDue && !hasSteppedDown) return;
+    if (this.#steps.isDue || hasSteppedDown) this.#startStep();
+    // This comes last, because a read that has just begun makes a look unnecessary.
+    this.#lookout.lookIfDue(closure === undefined ? this.#limits.lookIntervalMs : this.#waitPauseMs);
+  }
+
+  /** The pause between two reads while the archive keeps this node from serving. */
+  get #waitPauseMs(): number {
+    const { retryMs, waitPauseMaxMs } = this.#limits;
+    const waitedMs = this.#options.clock.monotonic() - this.#openAt;
+    return Math.max(retryMs, Math.min(waitedMs * WAIT_PAUSE_SHARE, waitPauseMaxMs));
+  }
+
+  #startStep(): void {
+    const { pauseMaxMs, startPauseMaxMs } = this.#limits;
     this.#work ??= this.#step()
       .catch((error: unknown) => {
         this.#steps.fail(describeFailure(error), this.#gate.isAwaitingResponse ? startPauseMaxMs : pauseMaxMs);
@@ -286,6 +317,7 @@ export class Archiver {
     }
     const writer = this.#writer;
     if (writer === undefined || !this.#mayWrite) return;
+    await this.#upkeep.markResumption();
     if ((await writer.write()) || writer.isRestorable) this.#succeeded(this.#steps);
   }
 
@@ -296,16 +328,16 @@ export class Archiver {
 
   /** Whether to read the catalog again. The writing leader does that in its upkeep instead. */
   #isReadDue(now: number): boolean {
-    const { retryMs, waitPauseMaxMs, followIntervalMs, followLagMs, upkeepIntervalMs } = this.#limits;
+    const { followIntervalMs, followLagMs, upkeepIntervalMs } = this.#limits;
     if (this.#writer !== undefined && this.#mayWrite) return false;
     const age = now - this.#gate.requestedAt;
-    if (this.#steps.failure !== "" || age >= upkeepIntervalMs) return true;
+    if (this.#steps.failure !== "" || age >= upkeepIntervalMs || this.#lookout.hasNews) return true;
     const alarmedAt = this.#replica?.alarm.heardAt;
     if (alarmedAt !== undefined && this.#gate.requestedAt < alarmedAt) return true;
     const { since, until } = this.#advising;
     if (now <= until && (this.#gate.requestedAt < since || age >= followIntervalMs)) return true;
     if (this.#gate.agreedFor === "" || this.#gate.closure() !== undefined || alarmedAt !== undefined) {
-      return age >= Math.max(retryMs, Math.min((now - this.#openAt) * WAIT_PAUSE_SHARE, waitPauseMaxMs));
+      return age >= this.#waitPauseMs;
     }
     if (age < followIntervalMs) return false;
     // A follower's status is only as fresh as its last read, so it keeps reading while it reports a problem or lag.

@@ -7,7 +7,7 @@ import { FULL_BACKUP_GONE } from "./inspector.js";
 import { type ArchivedCluster, type Catalog, hasEnd, readCatalog } from "./layout.js";
 import type { ArchiveLimits } from "./limits.js";
 import type { WatchedStore } from "./watched-store.js";
-import { type ArchiveCause, bootstrapVeto, judge, type Verdict } from "./witness.js";
+import { type ArchiveCause, bootstrapVeto, judge, supersession, type Verdict } from "./witness.js";
 import type { Writer, WriterOptions } from "./writer.js";
 
 // In messages, ARCHIVE is a placeholder for the archive's location, which only the node's own log fills in. A rollback
@@ -25,7 +25,7 @@ interface ArchiveGateOptions extends Pick<WriterOptions, "state" | "clock" | "li
 /**
  * Compares the node's log with the archive's catalog (the list of its objects), which gives a verdict (witness.ts). If
  * the archive has entries that the cluster has lost, it closes the node's gate, because the node would issue their
- * numbers again. Only this class changes its fields.
+ * numbers again. It does the same once a successor issues numbers. Only this class changes its fields.
  */
 export class ArchiveGate {
   readonly #options: ArchiveGateOptions;
@@ -90,13 +90,18 @@ export class ArchiveGate {
     const { clock } = this.#options;
     const verdict = this.verdict();
     // Once this node has matched the archive, being behind it is just replication lag. And if another cluster appears
-    // in the archive later, that must not stop one that is already running.
+    // in the archive later, that only stops a running one by resuming draws as its successor.
     const hasAgreed = verdict !== undefined && this.agreedFor === this.#replica?.clusterId;
-    if (hasAgreed && verdict.kind !== "forked" && !this.#isHeld) return undefined;
+    const isSettled = hasAgreed && verdict.kind !== "forked" && !this.#isHeld;
+    const superseded = isSettled || verdict?.kind === "foreign" ? this.#supersession : undefined;
+    if (isSettled && superseded === undefined) return undefined;
     // The last verdict still applies while the archive is unreadable, but its advice won't work then, so say so.
     const failure = this.#publicFailure;
     const outage = failure === "" ? "" : ` The archive can't be read now (${failure}).`;
     // `stopsPeers` also rejects commands that followers forward, and `isStale` allows only local reads.
+    if (superseded !== undefined) {
+      return { scope: "writes", kind: superseded.kind, reason: superseded.reason + outage, stopsPeers: true };
+    }
     const stopsPeers = this.#isHeld;
     if (verdict?.kind === "forked" || verdict?.kind === "foreign") {
       return {
@@ -119,6 +124,10 @@ export class ArchiveGate {
     return isStarting
       ? { scope: "pause", ...cause, isUnready: true }
       : { scope: "writes", ...cause, isStale: true, stopsPeers };
+  }
+
+  get #supersession(): ArchiveCause | undefined {
+    return this.seen && supersession(this.#replica?.clusterId ?? "", this.seen.catalog);
   }
 
   /** Why this node must not help create a cluster, worded as part of a sentence; "" if it may. */

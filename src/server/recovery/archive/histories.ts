@@ -78,6 +78,24 @@ export function follows({ predecessors, ends }: ArchivedCluster, otherId: string
   return predecessors.includes(otherId) || ends.some(({ clusterId }) => clusterId === otherId);
 }
 
+/** The clusters that follow this one, wherever it ends now, without those that an operator gave up. */
+export function followersOf({ clusters }: Catalog, clusterId: string): readonly ArchivedCluster[] {
+  return clusters.filter((other) => !other.isRetired && follows(other, clusterId));
+}
+
+/** "drill" in hexadecimal. As the end of a cluster's id, it reaches every node that joins, at any feature level. */
+const DRILL_SUFFIX = "6472696c6c";
+
+/** Turns a new cluster's random id into that of a drill. */
+export function asDrillId(clusterId: string): string {
+  return clusterId.slice(0, -DRILL_SUFFIX.length) + DRILL_SUFFIX;
+}
+
+/** Whether the cluster came from `folio restore --drill`. */
+export function isDrill(clusterId: string): boolean {
+  return clusterId.endsWith(DRILL_SUFFIX);
+}
+
 /**
  * Whether `successor` took over all numbers of `other`. That requires `other` to end exactly where the restore saw it
  * end. If it ends later, it kept running. If it ends earlier, the restore may have seen a diverged copy of it, which

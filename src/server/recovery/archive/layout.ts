@@ -72,6 +72,8 @@ export interface ArchivedCluster {
   readonly lastSegment: Segment | undefined;
   /** The newest block that any of its objects covers. */
   readonly end: BlockId;
+  /** It came from a restore or recovery, and has resumed draws since. Versions before 0.25.0 don't record that. */
+  readonly hasResumed: boolean;
   /** An operator gave it up, and it has archived nothing since. */
   readonly isRetired: boolean;
   /** The names of the marker objects that make `isRetired` true. */
@@ -94,11 +96,12 @@ const SEGMENT_NAME = new RegExp(String.raw`^${BLOCK}-(\d{1,16})-(\d{1,16})\.log$
 const PARTIAL_SUFFIX = /\.[0-9a-f]+\.partial$/;
 /**
  * Marker objects say by their names how clusters relate. `continues-<id>`: this cluster was restored from that one.
- * `covers-<id>-<index>-<hash>`: it keeps or skips that one's numbers up to that entry. `retired-<index>`: an operator
- * gave this cluster up.
+ * `covers-<id>-<index>-<hash>`: it keeps or skips that one's numbers up to that entry. `resumed`: it issues numbers.
+ * `retired-<index>`: an operator gave this cluster up.
  */
 const CONTINUES = "continues-";
 const COVERS = /^covers-([0-9a-f]{32})-(\d{1,16})-([0-9a-f]{16})$/;
+const RESUMED = "resumed";
 const RETIRED = "retired-";
 const BACKUP_FILE = /^folio-\d{8}T\d{6}Z(\.stale)?\.backup$/;
 const DAY_MS = 86_400_000;
@@ -198,12 +201,14 @@ async function findLastSegment(target: ArchiveTarget, clusterId: string): Promis
   return undefined;
 }
 
-/** Finds out which clusters the archive has and where each ends, from names alone. */
-export async function readCatalog(target: ArchiveTarget): Promise<Catalog> {
+/**
+ * Finds out which clusters the archive has and where each ends, from names alone.
+ * @param skippedIds clusters to leave out, which saves about five listings each
+ */
+export async function readCatalog(target: ArchiveTarget, skippedIds: readonly string[] = []): Promise<Catalog> {
   const root = await target.list("");
-  const clusters = await Promise.all(
-    root.folders.filter((name) => CLUSTER_ID.test(name)).map((id) => readCluster(target, id)),
-  );
+  const ids = root.folders.filter((name) => CLUSTER_ID.test(name) && !skippedIds.includes(name));
+  const clusters = await Promise.all(ids.map((id) => readCluster(target, id)));
   const newest = root.files.findLast((name) => BACKUP_FILE.test(name));
   return {
     clusters: clusters.filter((cluster) => cluster !== undefined),
@@ -233,7 +238,18 @@ async function readCluster(target: ArchiveTarget, id: string): Promise<ArchivedC
   const retirements = files.filter(
     (name) => name.startsWith(RETIRED) && Number(name.slice(RETIRED.length)) >= end.index,
   );
-  return { id, predecessors, ends, fulls, lastSegment, end, isRetired: retirements.length > 0, retirements };
+  const hasResumed = files.includes(RESUMED);
+  return {
+    id,
+    predecessors,
+    ends,
+    fulls,
+    lastSegment,
+    end,
+    hasResumed,
+    isRetired: retirements.length > 0,
+    retirements,
+  };
 }
 
 /** Whether the object that ended the cluster's history is still there. */
@@ -320,6 +336,10 @@ export function markContinued(target: ArchiveTarget, clusterId: string, predeces
 export function markCovered(target: ArchiveTarget, clusterId: string, end: HistoryEnd): Promise<void> {
   const text = note(`Keeps or skips the numbers of ${end.clusterId} up to entry ${end.index}.`);
   return target.write(`${clusterId}/covers-${end.clusterId}-${end.index}-${end.entryHash}`, text);
+}
+
+export function markResumed(target: ArchiveTarget, clusterId: string): Promise<void> {
+  return target.write(`${clusterId}/${RESUMED}`, note("Has resumed draws, so the clusters before it must stop."));
 }
 
 /** @param what a cluster, or the name of a backup file */

@@ -32,6 +32,10 @@ export const ARCHIVE_LIMITS = {
   followIntervalMs: 15_000,
   /** A leader keeps up if the lag is below this. */
   followLagMs: 5000,
+  /** How often every node looks for a cluster that was restored from its own. */
+  lookIntervalMs: 60_000,
+  /** How long a restore watches the archive for new entries. It spans several of a running leader's writes. */
+  growthWatchMs: 3000,
   /** How often every node reads the catalog, and the leader checks the names and deletes old objects. */
   upkeepIntervalMs: 600_000,
   /** How many folders of older segments such a check lists again. */

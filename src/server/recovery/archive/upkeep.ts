@@ -1,7 +1,8 @@
 import { Backoff } from "./backoff.js";
 import type { ArchiveGate } from "./gate.js";
-import { markLineage } from "./histories.js";
-import { describeFailure, prune } from "./layout.js";
+import { isDrill, markLineage } from "./histories.js";
+import { describeFailure, markResumed, prune } from "./layout.js";
+import type { Lookout } from "./lookout.js";
 import type { Writer, WriterOptions } from "./writer.js";
 
 interface UpkeepOptions extends Pick<WriterOptions, "target" | "clock" | "notice" | "limits" | "mayWrite"> {
@@ -9,6 +10,8 @@ interface UpkeepOptions extends Pick<WriterOptions, "target" | "clock" | "notice
   readonly gate: ArchiveGate;
   /** The backoff after a failed read or write. */
   readonly steps: Pick<Backoff, "failure">;
+  readonly lookout: Pick<Lookout, "hasNews">;
+  readonly hasResumed: () => boolean;
   readonly writer: () => Writer | undefined;
   readonly isStopped: () => boolean;
   readonly succeeded: (attempts: Backoff) => void;
@@ -25,6 +28,8 @@ export class Upkeep {
   #pruneWork: Promise<void> | undefined;
   /** When the leader last did its periodic check of older objects and deleted expired ones, in monotonic ms. */
   #upkeepAt = 0;
+  /** The catalog that lacked the `resumed` marker when this node last wrote it. */
+  #markedAfter: ArchiveGate["seen"];
   /** The last damage that was found; `at` is in monotonic ms. */
   damage: { readonly message: string; readonly at: number } | undefined;
 
@@ -45,6 +50,16 @@ export class Upkeep {
     return markLineage(this.#options.target, this.#gate.history, this.#gate.seen?.catalog.clusters ?? []);
   }
 
+  /** Tells the clusters that this one follows to stop, once it has resumed draws. A drill never does. */
+  async markResumption(): Promise<void> {
+    const { target, hasResumed } = this.#options;
+    const { seen, own } = this.#gate;
+    if (own?.hasResumed === true || this.#markedAfter === seen || !hasResumed()) return;
+    const { clusterId } = this.#gate.history;
+    if (!isDrill(clusterId)) await markResumed(target, clusterId);
+    this.#markedAfter = seen;
+  }
+
   checkIfDue(): void {
     const { retryMs, upkeepIntervalMs, checkPauseMaxMs } = this.#options.limits;
     const writer = this.#options.writer();
@@ -56,7 +71,7 @@ export class Upkeep {
     // that its share was mounted again.
     const isFollowUp = this.damage !== undefined && age >= this.#gate.requestedAt - this.damage.at;
     const isSuspect = (writer.isSuspect || isFollowUp) && this.#options.steps.failure === "" && age >= retryMs;
-    if (!isUpkeep && !isSuspect && this.checks.failure === "") return;
+    if (!isUpkeep && !isSuspect && !this.#options.lookout.hasNews && this.checks.failure === "") return;
     if (isUpkeep) this.#upkeepAt = now;
     this.checkWork = this.check(writer, isUpkeep)
       .then(

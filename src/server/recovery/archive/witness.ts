@@ -4,6 +4,7 @@ import { rollbackOrCopy, runRestore } from "../raft-wording.js";
 import {
   currentClusters,
   describeCluster,
+  followersOf,
   follows,
   type History,
   hasApplied,
@@ -16,8 +17,8 @@ import type { ArchivedCluster, Catalog } from "./layout.js";
 // advice for the operator. ARCHIVE is a placeholder for its location. `ifManual(text)` leaves the text out under
 // Compose and Kubernetes, where a script or the chart stops the nodes.
 //
-// A node can't know whether it is production or a test. So no message here advises abandoning another cluster's
-// history.
+// A node can't know whether it is production or a test. So a message only advises abandoning another cluster's history
+// if that stops a running cluster, and then names both cases.
 
 function pointToArchive(): string {
   return `To see its histories and what you can do, run ${archiveCommand("archive", ARCHIVE)}`;
@@ -58,6 +59,20 @@ export function judge(history: History, catalog: Catalog): Verdict {
     return { kind: "forked", cause: foreign ?? { kind: "archiveForked", reason } };
   }
   return foreign === undefined ? { kind: "agrees" } : { kind: "foreign", cause: foreign };
+}
+
+/** Why the cluster must stop even if it is already running; undefined unless a successor has resumed draws. */
+export function supersession(clusterId: string, catalog: Catalog): ArchiveCause | undefined {
+  const resumed = followersOf(catalog, clusterId).filter(({ hasResumed }) => hasResumed);
+  // Name the newest of a chain. The text has no time, because each change of it is logged.
+  const successor = resumed.toSorted((a, b) => b.predecessors.length - a.predecessors.length)[0];
+  if (successor === undefined) return undefined;
+  const reason =
+    `This node's cluster was replaced, and has stopped issuing numbers: the archive ${ARCHIVE} shows that cluster ${successor.id} ` +
+    "was restored from it and has resumed draws. If the restored cluster is production, shut down this cluster for good. " +
+    `If the restored cluster is only a test, stop its nodes and run ${archiveCommand("start-afresh", ARCHIVE, `--keep ${clusterId}`)}. ` +
+    `${pointToArchive()}.`;
+  return { kind: "archiveSuperseded", reason };
 }
 
 /** The other current clusters that have numbers which this node neither holds nor skips. */

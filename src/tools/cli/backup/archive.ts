@@ -103,7 +103,7 @@ export function startAfreshCommand() {
 
 const AFRESH_HELP = `
 The numbers of a history that was given up may be issued again, so run \`folio archive\` first. No backup is deleted, and
-\`folio restore --cluster ID\` can still restore such a history. Waiting nodes continue within seconds.
+\`folio restore --cluster ID\` can still restore such a history. Waiting or stopped nodes continue within seconds.
 
 Examples:
   $ folio start-afresh s3://backups/folio`;

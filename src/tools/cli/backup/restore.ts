@@ -103,7 +103,7 @@ export function restoreCommand() {
 }
 
 const HELP = `
-Unless this is a --drill, stop the old cluster first, or both would issue the same numbers: its members are not contacted. If the command fails, the
+Unless this is a --drill, stop the old cluster first, or both would issue the same numbers. An archive that still grows is rejected. If the command fails, the
 folders are unchanged. If it is interrupted, no node starts a cluster there until you run it again.
 
 --replace first checks that the safety distance covers every number in the data that it replaces. It keeps that data in

@@ -25,6 +25,8 @@ export class ArchivedCluster extends VirtualCluster {
   /** Each node's BACKUP_TO, by node id, which takes effect when the node starts; undefined if it has no archive. */
   readonly mounts = new Map<number, Mount | undefined>();
   readonly archivers = new Map<number, Archiver>();
+  /** Takes effect when a node starts. */
+  upkeepMs = UPKEEP_MS;
   #drawn = 0;
 
   constructor(mounts: readonly (Mount | undefined)[], seed = 1) {
@@ -39,10 +41,11 @@ export class ArchivedCluster extends VirtualCluster {
         keepMs: 86_400_000,
         state,
         restore: () => undefined,
+        hasResumed: () => false,
         clock: node.time,
         timers: node.time,
         notice: (_level, message) => node.notices.push(message),
-        limits: { upkeepIntervalMs: UPKEEP_MS },
+        limits: { upkeepIntervalMs: this.upkeepMs },
       });
       this.archivers.set(node.id, archiver);
       archiver.start(replica);

@@ -132,7 +132,8 @@ t.test("a periodic archive check lists only a few folders, but eventually finds 
   site.objects.delete(site.keys(".log").at(-3) ?? "");
   site.calls.list = 0;
   await site.pass(UPKEEP_MS);
-  t.ok(site.calls.list <= 20, `${site.calls.list} listings`);
+  const looks = UPKEEP_MS / MINUTE_MS;
+  t.ok(site.calls.list <= 20 + looks, `${site.calls.list} listings`);
   await site.pass(3 * UPKEEP_MS);
   t.ok(await site.canRestore(node));
 });
@@ -278,7 +279,7 @@ t.test("a follower rarely lists the archive, but reports the lag if its leader s
   await leader.work(30);
   site.calls.list = 0;
   await leader.work(500, 0.2);
-  t.equal(site.calls.list, 0);
+  t.equal(site.calls.list, 2 * 8, "each of the two nodes only looks for a successor, once a minute");
   t.equal(follower.status.lagMs, 0);
 
   // Simulate the election of a leader without BACKUP_TO: a new term begins, and nothing is archived.

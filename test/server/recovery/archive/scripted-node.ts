@@ -98,6 +98,8 @@ export class Site {
 }
 
 interface Script {
+  /** The cluster's id. */
+  readonly id?: string;
   /** To simulate nodes of one cluster, pass them the same journal. */
   readonly journal?: Journal;
   readonly isLeader?: boolean;
@@ -111,10 +113,13 @@ export class ScriptedNode {
   readonly archiver: Archiver;
   readonly role: { isLeader: boolean; term: number };
   closure: Closure | undefined;
+  hasResumed = false;
+  readonly #id: string;
   readonly #site: Site;
 
-  constructor(site: Site, { journal = new Map(), isLeader = true, predecessors, limits = {} }: Script = {}) {
+  constructor(site: Site, { id = ID, journal = new Map(), isLeader = true, predecessors, limits = {} }: Script = {}) {
     this.#site = site;
+    this.#id = id;
     this.journal = journal;
     this.role = { isLeader, term: 1 };
     if (journal.size === 0) this.draw();
@@ -124,6 +129,7 @@ export class ScriptedNode {
       keepMs: 7 * 86_400_000,
       state: journal,
       restore: () => predecessors && { predecessors, time: 0, ends: [] },
+      hasResumed: () => this.hasResumed,
       clock: site,
       timers: site,
       notice: () => undefined,
@@ -154,7 +160,8 @@ export class ScriptedNode {
     const encoder = new SnapshotEncoder();
     const position = { index: this.journal.size, term: 1 };
     const members = [{ id: 1, kind: "voter", storeId: ID, address: "here:7070" } as const];
-    const source = { clusterId: ID, configuration: { clusterId: ID, members }, nodeId: 1, version: "test", level: 1 };
+    const clusterId = this.#id;
+    const source = { clusterId, configuration: { clusterId, members }, nodeId: 1, version: "test", level: 1 };
     return [encoder.header({ ...source, position, currentTerm: 1, time: this.#site.wall() }), encoder.end()];
   }
 
@@ -162,7 +169,7 @@ export class ScriptedNode {
     const { journal, role } = this;
     const entry = (index: number): Entry => ({ index, term: 1, body: { kind: "command", payload: Buffer.from("x") } });
     return {
-      clusterId: ID,
+      clusterId: this.#id,
       isDistrusted: false,
       alarm: NO_PEERS,
       get appliedIndex() {

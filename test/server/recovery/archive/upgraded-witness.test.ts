@@ -18,6 +18,7 @@ function cluster(id: string, index: number, time: number, more: Partial<Archived
     fulls: [],
     lastSegment: undefined,
     end,
+    hasResumed: false,
     isRetired: false,
     retirements: [],
     ...more,

@@ -26,6 +26,9 @@ export class Shell implements RecoveryPorts {
     if (backupTo !== undefined) this.locations.set(backupTo.name, backupTo);
   }
 
+  /** No virtual time passes during a command. */
+  readonly wait = async () => undefined;
+
   readonly newClusterId = () => this.#site.ids.id();
 
   readonly notice = (message: string) => this.#site.note(`    ${message}`);

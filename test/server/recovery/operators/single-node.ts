@@ -41,6 +41,7 @@ export class SingleNode implements Cluster {
       nodeId: 1,
       state: this.#stores.state,
       restore: () => this.tables.restore(),
+      hasResumed: () => this.#offline.machine.hasResumed,
       clock: site.time,
       timers: site.time,
       clusterId: () => this.clusterId,

@@ -216,6 +216,7 @@ export class ThreeNodes implements Cluster {
       nodeId: id,
       state,
       restore: () => tables.restore(),
+      hasResumed: () => machines.sequence.hasResumed,
       clock: machine,
       timers: machine,
       clusterId: () => replica.clusterId,

@@ -9,7 +9,7 @@ import { Violation } from "./oracle.js";
 /** The manual promises that a starting node with data retries an unreadable archive for this long before it serves. */
 const RETRIES_MS = 10_000;
 
-interface Process extends Pick<ArchiverOptions, "nodeId" | "state" | "restore" | "clock" | "timers"> {
+interface Process extends Pick<ArchiverOptions, "nodeId" | "state" | "restore" | "hasResumed" | "clock" | "timers"> {
   readonly name: string;
   readonly cluster: Pick<Cluster, "disks" | "settings">;
   readonly clusterId: () => string;

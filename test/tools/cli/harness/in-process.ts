@@ -2,6 +2,7 @@ import { ok } from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
+import { ARCHIVE_LIMITS } from "../../../../src/server/recovery/archive/limits.js";
 import { outcomesOf } from "../../../../src/tools/cli/base/define-command.js";
 import { folioProgram, runFolio } from "../../../../src/tools/cli/commands.js";
 import { GENERAL_CODES } from "../../../../src/tools/cli/exit-codes.js";
@@ -25,6 +26,9 @@ interface Written {
 
 const packagePath = new URL("../../../../../package.json", import.meta.url);
 const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly version: string };
+
+// A restore still reads its archive twice, but doesn't wait in between. two-clusters.slow.test.ts tests the real wait.
+ARCHIVE_LIMITS.growthWatchMs = 0;
 
 const running = new AsyncLocalStorage<Written>();
 let isCapturing = false;
