@@ -127,6 +127,8 @@ export const REQUESTS: Samples<Fields> = {
     listKeys: none,
     getCluster: none,
     getSkipping: none,
+    listPaused: none,
+    getIncompleteness: book,
     downloadBackup: none,
     health: none,
     getHealth: none,

@@ -150,7 +150,7 @@ async function tryEach(ways: Readonly<Record<string, () => Promise<string>>>) {
 async function checkStatuses(t: Test, { cluster }: Disaster): Promise<void> {
   const call = async (path: string, method = "GET") => (await rest(`${cluster.rest(2)}/api/v1${path}`, method)).json();
   const refusal = { refusal: DRAWS_PAUSED, refusal_code: "NOT_EXECUTED" };
-  t.has(await call("/status/A"), { ...refusal, next_full_number: null });
+  t.has(await call("/status/A"), { ...refusal, next_full_number: null, next_counter: null, paused: true });
   t.has(await call("/preview/A"), { ...refusal, count: 0, full_numbers: [] });
   t.has((await call("/sequences?prefix=A&with_status=true")).sequences, [
     { status: { ...refusal, next_full_number: null } },
@@ -159,7 +159,10 @@ async function checkStatuses(t: Test, { cluster }: Disaster): Promise<void> {
   t.teardown(() => caller.close());
   const rpc = "sequentialid.SequentialIDService/GetStatus";
   const request = { title: rpc, rpc, body: '{"prefix":"A"}', metadata: { "x-api-key": ADMIN_KEY } };
-  t.match(JSON.stringify(await caller.send(request, (text) => text)), DRAWS_PAUSED);
+  const status = JSON.stringify(await caller.send(request, (text) => text));
+  t.match(status, DRAWS_PAUSED);
+  t.match(status, /paused\W+true/);
+  t.notMatch(status, /next_?counter/i);
   for (const demo of ["basic", "concurrent", "gaps", "load-test", "failover"])
     t.has(await call(`/demo/${demo}`, "POST"), { success: false, summary: DRAWS_PAUSED, sequences: [] }, demo);
 }
@@ -184,7 +187,7 @@ async function drawWhile({ cluster }: Disaster, isOver: Promise<unknown>): Promi
 }
 
 for (const way of withFurtherCases<"restore" | "recover">(["restore"], ["recover"])) {
-  t.test(`after folio ${way}, no call gets a new number until the skipping has ended`, async (t) => {
+  t.test(`after folio ${way}, no call gets a new number until the pause has ended`, async (t) => {
     const disaster = await afterDisaster(t, way);
     const { cluster, earlyId, settledId } = disaster;
     const started = Promise.all(cluster.ids.map((id) => cluster.restart(id)));
@@ -218,14 +221,14 @@ for (const way of withFurtherCases<"restore" | "recover">(["restore"], ["recover
     });
 
     t.match(await folio(["end-skipping", "--yes", "--reason", "the lists agree", ...server]), { code: 0 });
-    t.same((await tryEach(ways)).paused, [], "no way to draw is paused once the skipping has ended");
+    t.same((await tryEach(ways)).paused, [], "no way to draw is paused once the pause has ended");
     t.ok((await issued()) > before);
     t.match((await rest(`${api}/status/A`)).json(), { refusal: null, next_full_number: /^A0/ });
     t.match((await rest(`${cluster.rest(2)}/metrics`)).text, /^draws_possible 1$.*^draws_paused 0$/ms);
   });
 }
 
-t.test("the console says that draws are paused, until they no longer are", { skip: noBrowser }, async (t) => {
+t.test("the console says which sequences are paused, until none is", { skip: noBrowser }, async (t) => {
   const { cluster } = await afterDisaster(t, "restore");
   await Promise.all(cluster.ids.map((id) => cluster.restart(id)));
   const page = await (await openBrowser(t)).newPage();
@@ -233,7 +236,22 @@ t.test("the console says that draws are paused, until they no longer are", { ski
   await page.locator(".health", { hasText: /^Draws are paused/ }).waitFor();
   const notice = page.locator(".outage");
   t.match(await notice.textContent(), /^Draws are paused\. .* runs folio finish-restore\..* folio end-skipping/);
-  await page.getByText("none: draws are paused").first().waitFor();
+  t.match(await notice.textContent(), /The pause covers A, /);
+  const pausedRow = (prefix: string) =>
+    page.locator("tr", {
+      has: page.getByRole("link", { name: prefix, exact: true }),
+      hasText: "none: draws are paused",
+    });
+  await pausedRow("A").waitFor();
+  await rest(`${cluster.rest(1)}/api/v1/cluster/resume-sequence`, "POST", {
+    prefix: "A",
+    complete: true,
+    reason: "agrees",
+  });
+  await page.reload();
+  await pausedRow("S").waitFor();
+  t.equal(await pausedRow("A").count(), 0, "a sequence that has resumed shows its next number");
+  t.notMatch(await notice.textContent(), /covers A, /);
   await rest(`${cluster.rest(1)}/api/v1/cluster/end-skipping`, "POST", { reason: "the lists agree" });
   await notice.waitFor({ state: "detached" });
   await page.locator(".health", { hasText: /^Healthy/ }).waitFor();

@@ -417,3 +417,30 @@ t.test("each alert links to a runbook section with its meaning, diagnosis and re
     t.match(sections[place], /\n- \*\*Means:\*\* .+\n- \*\*Look:\*\* .+\n- \*\*Do:\*\* ./s);
   }
 });
+
+t.test("FolioDrawsPaused names the paused sequences of its own cluster", { skip: noPrometheus }, async (t) => {
+  const ones = `1x${STEPS}`;
+  const alertOf = (cluster: string, names: string) => ({
+    exp_labels: { cluster, severity: "warning" },
+    exp_annotations: {
+      summary: "Draws are paused after a restore or recovery",
+      description: `Run folio finish-restore with your applications' lists. Paused: ${names}, and all new sequences.`,
+      runbook: "docs/operations/alerts.md#foliodrawspaused",
+    },
+  });
+  const series = [
+    'draws_paused{job="folio",cluster="a"}',
+    'sequence_paused{job="folio",cluster="a",instance="1",prefix="INV"}',
+    'sequence_paused{job="folio",cluster="a",instance="2",prefix="INV"}',
+    'sequence_paused{job="folio",cluster="a",instance="2",prefix="CN"}',
+    'draws_paused{job="folio",cluster="b"}',
+  ];
+  const alerts = [alertOf("a", "CN, INV"), alertOf("b", "any sequence that folio doctor names")];
+  const test = {
+    input_series: series.map((one) => ({ series: one, values: ones })),
+    alert_rule_test: [{ eval_time: "5m", alertname: "FolioDrawsPaused", exp_alerts: alerts }],
+  };
+  const file = join(temporaryFolder(t), "paused.yml");
+  await writeFile(file, stringify({ rule_files: [join(MONITORING, "alerts.yml")], tests: [test] }));
+  await t.resolves(promtool("test", "rules", file));
+});

@@ -76,3 +76,35 @@ t.test("an order whose key is another application's document has a way out", asy
     t.match(await call(`GET /numbers?full_number=${numbers[0]}`), { numbers: [{ state: "issued" }] });
   }
 });
+
+t.test("a sequence that the shop draws from can't resume as complete", async (t) => {
+  const folder = temporaryFolder(t);
+  const [backup, list] = [join(folder, "folio.backup"), join(folder, "list.csv")];
+  const old = await startShopNode(t);
+  await old.place("sold");
+  await old.run("backup", backup);
+  await old.cluster.stop();
+  const rows = ["full_number,document_date,document_ref,status,sequence,tenant", "N-1,,sold,valid,INV,"];
+  await writeFile(list, `${rows.join("\n")}\n`);
+
+  const setups = {
+    "the node's settings name it": { ...SHOP_SETTINGS, ORDERS_INVOICE_SEQUENCE: "OTHER" },
+    "its trail has the shop's draws": {},
+  };
+  for (const [place, [why, settings]] of Object.entries(setups).entries()) {
+    const dataDir = join(folder, `node-${place}`);
+    const options = "--node-id 1 --address 127.0.0.1:7170 --safety-distance 100".split(" ");
+    t.has(await folio(["restore", backup, "--data-dir", dataDir, ...options]), { code: 0 });
+    const { node, restPort } = await soloNode(dataDir, 1, ADMIN_KEY, settings);
+    const { call, run } = shopAt(`http://127.0.0.1:${restPort}`);
+    const prefix = place === 0 ? "OTHER" : "INV";
+    if (place === 0) t.has(await run("config set OTHER --template O-{SEQ}"), { code: 0 });
+    const refusal = `${prefix} can't be complete, because the shop draws from it`;
+    t.match(await run(`finish-restore --yes --complete ${prefix}`, list), { code: 4, stdout: refusal }, why);
+    const resumed = await call("POST /cluster/resume-sequence", { prefix, complete: true, reason: "sure" });
+    t.match(resumed, { detail: refusal }, why);
+    t.match(await call(`GET /status/${prefix}`), { paused: true });
+    t.has(await run("finish-restore --yes", list), { code: 0 });
+    await node.stop(1000);
+  }
+});

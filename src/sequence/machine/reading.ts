@@ -66,7 +66,7 @@ export class Reading {
     return this.#sources.machine.tables;
   }
 
-  get machine(): Pick<SequenceMachine, "changed" | "history" | "knownNumbers" | "outcomeOf" | "reloads"> {
+  get machine(): Pick<SequenceMachine, "changed" | "history" | "isPaused" | "knownNumbers" | "outcomeOf" | "reloads"> {
     return this.#sources.machine;
   }
 

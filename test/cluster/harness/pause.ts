@@ -1,4 +1,5 @@
 import { equal } from "node:assert/strict";
+import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import { DrawPause } from "../../../src/server/node/draw-pause.js";
 import { ADMIN_KEY } from "./real-cluster.js";
 import { fetch } from "./wait.js";
@@ -12,13 +13,16 @@ export async function endPause(origin: string, key = ADMIN_KEY): Promise<void> {
 }
 
 /**
- * Lets this process's nodes draw while the cluster is skipping, as earlier releases do. Their logs have such draws, so
+ * Lets this process's nodes draw while the cluster is paused, as earlier releases do. Their logs have such draws, so
  * apply must still decide them correctly.
  * @returns a function that brings the pause back
  */
 export function liftPause(): () => void {
-  const { prototype } = DrawPause;
-  const original = Object.getOwnPropertyDescriptors(prototype);
-  Object.defineProperties(prototype, { letsPass: { value: () => true } });
-  return () => void Object.defineProperties(prototype, original);
+  const [{ isPaused }, { letsPass }] = [SequenceMachine.prototype, DrawPause.prototype];
+  SequenceMachine.prototype.isPaused = () => false;
+  DrawPause.prototype.letsPass = () => true;
+  return () => {
+    SequenceMachine.prototype.isPaused = isPaused;
+    DrawPause.prototype.letsPass = letsPass;
+  };
 }

@@ -26,7 +26,6 @@ export async function startNumberRows(t: Test, folder: string, database: Postgre
   await terminal.type("docker compose up -d number-rows");
   noteVolumes();
   return {
-    restart: () => terminal.type("docker compose restart number-rows"),
     async stop(): Promise<void> {
       const [container] = runningOf("number-rows");
       await terminal.type("docker compose stop number-rows");

@@ -30,7 +30,6 @@ interface Setup {
   readonly ca: string;
   readonly apiKey: string;
   readonly applications: Applications;
-  readonly numberRows: Awaited<ReturnType<typeof startNumberRows>>;
 }
 
 export async function surviveDisasters(t: Test, page: PageCommands): Promise<void> {
@@ -57,7 +56,7 @@ export async function surviveDisasters(t: Test, page: PageCommands): Promise<voi
     const applications = await Applications.start(t, { ...proxy, ca, apiKey, deadlineMs: 8000 }, database);
     const numberRows = await startNumberRows(t, folder, database, apiKey);
     for (const step of [serve, refuseBrokenProxy, drill, loseTwoVolumes, loseAllVolumes, growToFive]) {
-      await step({ t, page, folder, terminal, ca, apiKey, applications, numberRows });
+      await step({ t, page, folder, terminal, ca, apiKey, applications });
       noteVolumes();
     }
     await numberRows.stop();
@@ -156,7 +155,7 @@ async function agreedAdvice(setup: Setup, like: RegExp): Promise<string> {
  * Its log often ends with a draw whose caller got no response. The test draws such a number on purpose.
  */
 async function loseTwoVolumes(setup: Setup): Promise<void> {
-  const { t, page, folder, terminal, applications, numberRows } = setup;
+  const { t, page, folder, terminal, applications } = setup;
   const { number: unsaved } = await applications.callers[0].draw("never-saved");
   const { leader_id: leader } = await members(setup);
   const needless = await terminal.attempt(
@@ -182,7 +181,6 @@ async function loseTwoVolumes(setup: Setup): Promise<void> {
   await terminal.type(
     "docker compose exec folio-1 folio end-skipping --yes --reason 'the other numbers were never saved'",
   );
-  await numberRows.restart();
   await isWhole(setup, 3);
   await terminal.type(`docker compose exec folio-1 folio void INV ${unsaved} --reason 'never saved'`);
 }
@@ -198,7 +196,7 @@ async function finishRestore({ page, folder, terminal, applications }: Setup) {
 }
 
 async function loseAllVolumes(setup: Setup): Promise<void> {
-  const { t, terminal, applications, numberRows } = setup;
+  const { t, terminal, applications } = setup;
   const { clusterId } = await members(setup);
   const archived = `docker compose exec folio-1 folio archive | grep -A 12 ${clusterId} | grep '"is_complete": true'`;
   await eventually("the new cluster is archived", async () => (await terminal.attempt(archived)).code === 0);
@@ -218,7 +216,6 @@ async function loseAllVolumes(setup: Setup): Promise<void> {
   await checkPause("after the restore");
   t.match(await finishRestore(setup), { code: 0, output: "[y/N]" }, "finish-restore asks, and ends the pause");
   await applications.callersGoOn();
-  await numberRows.restart();
   await isWhole(setup, 3);
 }
 

@@ -137,7 +137,7 @@ class Release {
     return draws;
   }
 
-  /** Asserts that the load has had no number since its draw at `start`, and ends the skipping, as it keeps no list. */
+  /** Asserts that the load has had no number since its draw at `start`, and ends the pause, as it keeps no list. */
   async endPause(start: number): Promise<void> {
     const since = async () => (await this.draws()).slice(start);
     await eventually("the load is paused", async () => (await since()).some((line) => line.includes("finish-restore")));
@@ -314,8 +314,6 @@ async function finishRestore(release: Release, applications: Applications): Prom
   const finished = await terminal.confirm(`${page.find(/finish-restore/)} /data/callers.csv --except SG`);
   t.match(finished, { code: 0, output: "[y/N]" }, "finish-restore asks, and ends the pause");
   await release.type(/ rm /);
-  await applications.callersGoOn();
-  await release.type(/restart deployment/);
   await applications.allGoOn();
 }
 

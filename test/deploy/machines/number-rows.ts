@@ -34,12 +34,11 @@ export async function startNumberRows(t: Test, site: Site, keyFrom: "the setting
     numbers: () => sql("SELECT number FROM invoices WHERE number IS NOT NULL ORDER BY 1"),
     /** Waits until every invoice has a number. */
     numbered: () => until(async () => (await sql("SELECT 1 FROM invoices WHERE number IS NULL")).length === 0, SLOWLY),
-    /** Takes the runbook's last step. */
-    async resume(): Promise<void> {
-      if (keyFrom === "folio keys create") {
-        const rotated = await keyOf("folio keys rotate rows 2>/dev/null");
-        await workstation.run(`sudo sed -i 's/^FOLIO_API_KEY=.*/FOLIO_API_KEY=${rotated}/' /etc/folio/number-rows.env`);
-      }
+    /** Takes the runbook's step 6. With a key from the nodes' settings, the service needs no restart. */
+    async replaceKey(): Promise<void> {
+      if (keyFrom !== "folio keys create") return;
+      const rotated = await keyOf("folio keys rotate rows 2>/dev/null");
+      await workstation.run(`sudo sed -i 's/^FOLIO_API_KEY=.*/FOLIO_API_KEY=${rotated}/' /etc/folio/number-rows.env`);
       await workstation.run(step(/folio-number-rows/));
     },
   };

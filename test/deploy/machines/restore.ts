@@ -60,7 +60,7 @@ async function repeatStepFour(t: Test, machine: Machine): Promise<void> {
   t.equal(await folders(), before, "a repeated step moves nothing from under a running node");
 }
 
-/** Steps 4 to 9. @returns the output of the first import */
+/** Steps 4 to 8. @returns the output of the first import */
 async function finish(t: Test, site: Site, callers: Callers, first: number, checkPause: () => Promise<void>) {
   const { workstation } = site;
   const { billing, numberRows } = callers;
@@ -75,19 +75,20 @@ async function finish(t: Test, site: Site, callers: Callers, first: number, chec
   t.same((await site.membersWith(3)).voters, IDS);
   for (const machine of others) await repeatStepFour(t, machine);
 
+  await numberRows.replaceKey();
   await exportLists(site);
   const command = `${step(/finish-restore/)} --yes -o table`;
   const incomplete = await failureOf(workstation, command);
   t.match(incomplete, /\bROWS\b.*exit code 4$/s, "a forgotten list keeps the draws paused");
   await checkPause();
-  await workstation.run(withBothLists(command));
+  await workstation.run(`${withBothLists(command)} --complete ROWS`);
 
   await billing.numbered();
   t.same(billing.repeats(), [], "the application goes on by itself, and no number was issued twice");
-  await numberRows.resume();
   await numberRows.numbered();
   const numbers = await numberRows.numbers();
   t.equal(new Set(numbers).size, numbers.length, "number-rows goes on too");
+  t.same(JSON.parse(await workstation.run("folio gaps ROWS -o json")).gaps, [], "its complete sequence has no gap");
   for (const id of IDS) t.equal(await site.machine(id).run("sudo systemctl is-enabled folio"), "enabled");
   return incomplete;
 }

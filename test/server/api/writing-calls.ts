@@ -64,6 +64,7 @@ POST /keys/till/rotate {}
 DELETE /keys/till
 POST /cluster/backups {"index":1,"bytes":1}
 POST /cluster/settings {"idempotency_keys_max":6000,"reason":"test"}
+POST /cluster/resume-sequence {"prefix":"INV","complete":false,"reason":"test"}
 POST /cluster/end-skipping {"reason":"test"}
 POST /cluster/clock {"reason":"test"}
 `;

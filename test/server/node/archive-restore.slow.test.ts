@@ -169,7 +169,7 @@ t.test("a digest mismatch with the archive stops a restore, but not the running 
   t.match(await world.restore(world.archive, "new", "--safety-distance", "0"), { code: 0 });
 });
 
-t.test("restore --replace fails and keeps the existing data if replacing it would reissue numbers", async (t) => {
+t.test("restore --replace fails and keeps the existing data if that is further ahead than the distance", async (t) => {
   const world = await archiveWorld(t);
   await drawAndStop(world, "node", 5);
   const off = { BACKUP_TO: "" };
@@ -198,11 +198,11 @@ t.test("restore --replace fails and keeps the existing data if replacing it woul
   const intoEmptied = await world.restore(world.archive, "other", "--safety-distance", "10");
   t.match(intoEmptied, { code: 4, stderr: /INV has reached 25/ }, "data that was moved aside counts without --replace");
   t.match(await readdir(world.path("other")), { length: 1 });
-  t.equal(await drawAndStop(world, "node", 1, off), 26);
-  t.match(await replace("20"), { code: 4, stderr: /INV has reached 26/ }, "repeating the same restore is rejected");
+  t.equal(await drawAndStop(world, "node", 1, off), 46, "the distance follows the replaced numbers");
+  t.match(await replace("20"), { code: 4, stderr: /INV has reached 46/ }, "repeating the same restore is rejected");
   t.match(await replace("auto"), { code: 0 });
   const running = await world.start("node", off);
-  t.ok((await running.draw("INV")) > 26);
+  t.ok((await running.draw("INV")) > 46);
   t.match(await replace("auto"), { code: 4, stderr: /is in use/ });
   const typo = await folio(["restore", world.archive, "--dry-run", "--compare-with", world.path("nod")]);
   t.match(typo, { code: 2, stderr: /folder .* does not exist/ });

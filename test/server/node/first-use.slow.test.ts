@@ -12,14 +12,14 @@ import { batch, configure, confirm, draw, NOBODY, NOWHERE, release, reserve, res
 import { folio } from "../../tools/cli/harness/command-line.js";
 import { archiveWorld, drawAndStop, instantBetween } from "../recovery/archive/archived-node.js";
 
-// A restore can only advance the counters that it knows. Any other series skips the safety distance at its first use.
+// Each counter that a restore knows skips the safety distance at its first use, and any other starts at 1.
 // `world` runs single nodes on named folders with one shared archive, and `drawAndStop` draws from INV on such a node.
 
 const NEXT_YEAR = `${new Date().getUTCFullYear() + 1}-01-01`;
 /** Settings for a node whose draws don't reach the archive. */
 const UNARCHIVED = { BACKUP_TO: "" };
 
-/** Only earlier releases make that first use while the cluster is skipping, so these tests lift the pause. */
+/** A counter skips the same whether or not its pause has ended, so these tests spare themselves that step. */
 function unpausedWorld(t: Test) {
   t.teardown(liftPause());
   return archiveWorld(t);
@@ -31,56 +31,50 @@ async function withPort() {
 }
 
 t.test(
-  "after a restore, the first draw in a series that wasn't in the backup skips ahead, until `folio end-skipping` is run",
+  "after a restore, the first draw of each known counter skips the distance, and the books explain it",
   async (t) => {
-    const world = await unpausedWorld(t);
+    const world = await archiveWorld(t);
     const env = await withPort();
     const old = await world.start("old", env);
     await old.draw("INV");
-    t.match(await old.folio("config", "set", "YEAR", "--template", "Y{YYYY}-{SEQ:5}", "--reset-rule", "yearly"), {
-      code: 0,
-    });
+    await old.run(configure("YEAR", { template: "Y{YYYY}-{SEQ:5}", resetRule: "yearly" }));
+    await old.run(configure("HELD", { template: "H-{SEQ:5}" }));
+    await old.run(configure("SHORT", { template: "S-{SEQ:3}", maximum: 999 }));
     await old.stop();
     const restore = await world.restore(world.archive, "new", "--safety-distance", "1000", "-o", "table");
     t.match(restore.stdout, /Draws are paused.*`folio finish-restore/);
 
     const node = await world.start("new", env);
-    t.equal(await node.draw("INV"), 1002, "a series from the backup skips only once");
-    t.equal(
-      await node.draw("YEAR", { documentDate: NEXT_YEAR }),
-      1001,
-      "a period that isn't in the backup skips ahead",
-    );
-    t.equal(await node.draw("YEAR", { documentDate: NEXT_YEAR }), 1002);
-    await node.folio("config", "set", "NEW", "--template", "N-{SEQ:5}");
-    t.match(JSON.parse((await node.folio("status", "NEW")).stdout), { next_counter: 1001 });
-    t.equal(await node.draw("NEW"), 1001, "a new sequence skips ahead");
-    await node.folio("config", "set", "HELD", "--template", "H-{SEQ:5}");
-    t.match((await node.folio("reserve", "HELD", "--ttl", "60", "-o", "json")).stdout, "H-01001");
+    const { stdout: findings } = await node.folio("doctor");
+    t.match(findings, /draws are paused since the restore on \S+, in .*HELD/);
+    t.match(findings, RESTORE_RULE);
+    t.match(await node.folio("end-skipping", "--reason", "all is back"), { code: 0, stdout: /"was_skipping": true/ });
+    t.notMatch((await node.folio("doctor")).stdout, /paused/);
+    t.match((await node.folio("end-skipping", "--reason", "again")).stdout, /"was_skipping": false/);
 
-    for (const prefix of ["NEW", "HELD"]) {
+    t.match(JSON.parse((await node.folio("status", "INV")).stdout), { current_counter: 1, next_counter: 1002 });
+    t.same([await node.draw("INV"), await node.draw("INV")], [1002, 1003], "a counter skips only once");
+    t.equal(await node.draw("YEAR"), 1001, "this year may have begun in the lost data");
+    t.equal(await node.draw("YEAR", { documentDate: NEXT_YEAR }), 1, "next year begins without a gap");
+    t.equal(await node.draw("NEW"), 1, "and so does a new sequence");
+    t.match((await node.folio("reserve", "HELD", "--ttl", "60", "-o", "json")).stdout, "H-01001");
+    for (const prefix of ["YEAR", "HELD"]) {
       const [gap] = JSON.parse((await node.folio("gaps", prefix, "--state", "skipped")).stdout).gaps;
       t.match(gap, { first_counter: 1, last_counter: 1000, reason: /safety distance of a restore/ }, prefix);
     }
     const month = new Date().toISOString().slice(0, 7);
-    const report = JSON.parse((await node.folio("report", "NEW", month, "-o", "json")).stdout);
+    const report = JSON.parse((await node.folio("report", "INV", month, "-o", "json")).stdout);
     t.match(report.gaps, [{ state: "skipped", count: 1000, reason: /safety distance/ }]);
     const file = world.path("new.ndjson");
-    t.match(await node.folio("export", "NEW", file), { code: 0 });
+    t.match(await node.folio("export", "INV", file), { code: 0 });
     t.match(await folio(["verify", file]), { code: 0 });
-    const { stdout: findings } = await node.folio("doctor");
-    t.match(findings, /the restore on \S+ isn't finished/);
-    t.match(findings, RESTORE_RULE);
 
-    await node.folio("config", "set", "SHORT", "--template", "S-{SEQ:3}", "--maximum", "999");
-    await t.rejects(node.draw("SHORT"), /EXHAUSTED/);
-    t.match(await node.folio("end-skipping", "--yes", "--reason", "all is back"), {
-      code: 0,
-      stdout: /"was_skipping": true/,
-    });
+    const exhausted = await node.folio("next", "SHORT");
+    t.match(exhausted.stderr, /safety distance: raise the maximum.*folio reset --force/);
+    const reset = (...more: string[]) => node.folio("reset", "SHORT", "0", "--reason", "unused", "--yes", ...more);
+    t.match(await reset(), { code: 4, stderr: "may have been issued in the data that a restore lost" });
+    t.match(await reset("--force"), { code: 0 });
     t.equal(await node.draw("SHORT"), 1);
-    t.notMatch((await node.folio("doctor")).stdout, /isn't finished/);
-    t.match((await node.folio("end-skipping", "--reason", "again")).stdout, /"was_skipping": false/);
   },
 );
 
@@ -88,7 +82,9 @@ t.test(
   "when a restored cluster is lost and restored again, the counters skip ahead by both safety distances",
   async (t) => {
     const world = await unpausedWorld(t);
-    await drawAndStop(world, "first", 1);
+    const first = await world.start("first");
+    await first.run(configure("LOST", {}));
+    await first.stop();
     await world.restore(world.archive, "second", "--safety-distance", "1000");
     await drawAndStop(world, "second", 1);
     const second = await world.start("second", UNARCHIVED);
@@ -111,7 +107,7 @@ t.test(
       world.restore(world.archive, "node", "--safety-distance", distance, "--replace");
     t.match(await replace("49"), { code: 4, stderr: /LOST has reached 50/ });
     t.match(await replace("50"), { code: 0 });
-    t.equal(await (await world.start("node")).draw("LOST"), 51);
+    t.equal(await (await world.start("node")).draw("LOST"), 101);
   },
 );
 
@@ -257,7 +253,7 @@ t.test("a restore with --replace still checks the counters if the replaced journ
   t.ok(next > 505, `the next number is ${next}`);
 });
 
-t.test("running the same restore with --replace twice doesn't double the distance of new sequences", async (t) => {
+t.test("running the same restore with --replace twice doesn't double the distance", async (t) => {
   const world = await unpausedWorld(t);
   await drawAndStop(world, "node", 5);
   for (const run of ["first", "second"]) {
@@ -265,7 +261,7 @@ t.test("running the same restore with --replace twice doesn't double the distanc
   }
   const node = await world.start("node");
   t.equal(await node.draw("INV"), 1006);
-  t.equal(await node.draw("NEW"), 1001);
+  t.has(node.backend.cluster(), { pause: { distance: 1000 } });
 });
 
 t.test("a restore with --replace leaves no gap if the replaced data only confirmed a reservation", async (t) => {
@@ -373,6 +369,29 @@ t.test(
     t.match(await world.restore(world.archive, "node", "--safety-distance", "100", "--replace"), { code: 0 });
     const node = await world.start("node", UNARCHIVED);
     t.match(await node.run(draw("S", at("B"))), { ranges: [{ first: 104 }] });
-    t.match(await node.run(draw("S", at("new"))), { ranges: [{ first: 101 }] });
+    t.match(await node.run(draw("S", at("new"))), { ranges: [{ first: 1 }] });
   },
 );
+
+t.test("with --replace, auto doesn't add the replaced numbers to the distance that follows them", async (t) => {
+  const world = await unpausedWorld(t);
+  await drawAndStop(world, "node", 1);
+  const proposed = async (...more: string[]) =>
+    JSON.parse((await world.restore(world.archive, "node", "--dry-run", ...more)).stdout).distance_if_stopped;
+  t.equal(await drawAndStop(world, "node", 500, UNARCHIVED), 501);
+  t.equal(await proposed("--replace"), 100);
+});
+
+t.test("an earlier restore's distance that only the replaced data has skipped doesn't count as lost", async (t) => {
+  const world = await unpausedWorld(t);
+  await drawAndStop(world, "first", 5);
+  t.match(await world.restore(world.archive, "node", "--safety-distance", "1000"), { code: 0 });
+  const archived = await world.start("node");
+  await archived.draw("OTHER");
+  await archived.stop();
+  t.equal(await drawAndStop(world, "node", 3, UNARCHIVED), 1008);
+  const replace = (distance: string) =>
+    world.restore(world.archive, "node", "--safety-distance", distance, "--replace");
+  t.match(await replace("2"), { code: 4, stderr: "--safety-distance to at least 3," });
+  t.match(await replace("3"), { code: 0 });
+});

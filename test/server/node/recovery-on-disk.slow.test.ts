@@ -105,8 +105,8 @@ t.test("on LevelDB, numbering continues through a restore, a second loss and a r
   // Four new entries: the leader's no-op, the new configuration, a session, and the record of the old cluster's id.
   t.match(report, { before: { configuration: { clusterId: "facade" } }, end: { index: end.index + 4 } });
   const { machine } = replicatedOf(lost);
-  t.equal(machine.tables.series("SG", "", "")?.current, 1100);
-  t.equal(machine.tables.series("PO", "", "")?.current, 101);
+  t.equal(machine.tables.series("SG", "", "")?.deferredSkip?.last, 1100);
+  t.equal(machine.tables.series("PO", "", "")?.deferredSkip?.last, 101);
   await close(lost);
 });
 

@@ -12,6 +12,8 @@ import { MemoryCluster, readArchive, restoreBackup } from "../recovery/memory-cl
 
 /** Settings for a node whose draws don't reach the archive. */
 const UNARCHIVED = { BACKUP_TO: "" };
+/** A sequence that the first backup has, and that only draws after a restore. */
+const UNUSED = configure("NEW", {});
 const BY_SITE = configure("S", { template: "{SITE}-{SEQ}", scope: "site" });
 
 function at(site: string, count = 1) {
@@ -38,14 +40,13 @@ t.test("a second restore doesn't repeat numbers that a site drew after the archi
   await drawAndStop(world, "second", 1);
   const unarchived = await world.start("second", UNARCHIVED);
   await unarchived.run(BY_SITE);
-  t.equal(await unarchived.draw("S", at("B")), 601);
-  t.equal(await unarchived.draw("S", at("new")), 601);
+  t.equal(await unarchived.draw("S", at("B")), 104);
   await unarchived.stop();
 
   t.match(await world.restore(world.archive, "third", "--until", right, "--safety-distance", "10"), { code: 0 });
   const third = await world.start("third");
-  t.equal(await third.draw("S", at("B")), 611);
-  t.equal(await third.draw("S", at("new")), 611);
+  t.equal(await third.draw("S", at("B")), 114);
+  t.equal(await third.draw("S", at("HQ")), 611);
 });
 
 t.test(
@@ -66,13 +67,15 @@ t.test(
       code: 0,
     });
     t.match(await world.restore(newer, "node", "--replace", "--safety-distance", "0"), { code: 0 });
-    t.equal(await (await world.start("node", UNARCHIVED)).draw("S", at("B")), 901);
+    t.equal(await (await world.start("node", UNARCHIVED)).draw("S", at("B")), 506);
   },
 );
 
 t.test("a third restore doesn't repeat the numbers of a sequence that skipped two safety distances", async (t) => {
   const world = await archiveWorld(t);
-  await drawAndStop(world, "first", 1);
+  const first = await world.start("first");
+  await first.run(UNUSED);
+  await first.stop();
   t.match(await world.restore(world.archive, "second", "--safety-distance", "1000"), { code: 0 });
   const second = await world.start("second");
   await second.draw("INV");
@@ -85,17 +88,17 @@ t.test("a third restore doesn't repeat the numbers of a sequence that skipped tw
   t.match(await world.restore(world.archive, "third", "--until", tooEarly, "--safety-distance", "100"), { code: 0 });
   await drawAndStop(world, "third", 1);
   const unarchived = await world.start("third", UNARCHIVED);
-  t.equal(await unarchived.draw("NEW"), 2102);
+  t.equal(await unarchived.draw("NEW"), 1102);
   await unarchived.stop();
 
   t.match(await world.restore(world.archive, "fourth", "--until", right, "--safety-distance", "10"), { code: 0 });
-  t.equal(await (await world.start("fourth")).draw("NEW"), 2112);
+  t.equal(await (await world.start("fourth")).draw("NEW"), 1112);
 });
 
 t.test("a restore skips the safety distances of two earlier restores that have the same timestamp", async (t) => {
   const time = NOVEMBER + DAY_MS;
   const first = await MemoryCluster.create("a".repeat(32));
-  await first.run(draw("INV"), time);
+  await first.run(UNUSED, time);
   const second = await restoreBackup(await first.backUp(), options("b", 10));
   const backup = await second.backUp();
   const third = await restoreBackup(backup, options("c", 1000));
@@ -115,7 +118,7 @@ t.test("a restore repeats no number after one backup was restored twice with the
   const backup = await (await restoreBackup(origin, options("b", 100, NOVEMBER + 2))).backUp();
   ends.push(backup);
   const third = await restoreBackup(origin, {
-    ...options("c", 0, NOVEMBER + 3),
+    ...options("c", 100, NOVEMBER + 3),
     later: await readArchive(ends, origin),
   });
   ends.push(await third.backUp());
@@ -134,13 +137,13 @@ t.test(
   async (t) => {
     const time = NOVEMBER + DAY_MS;
     const first = await MemoryCluster.create("a".repeat(32));
-    await first.run(draw("INV"), time);
+    await first.run(UNUSED, time);
     const origin = await first.backUp();
     const second = await restoreBackup(origin, options("b", 1));
     await second.run({ kind: "endSkipping", provenance: NOBODY, reason: "all have drawn" }, time);
     await second.run(batch("INV", 1000), time);
     const backup = await second.backUp();
-    t.match(await second.run(batch("NEW", 500), time), { ranges: [{ last: 500 }] });
+    t.match(await second.run(batch("NEW", 500), time), { ranges: [{ last: 501 }] });
     const third = await restoreBackup(origin, options("c", 1001));
 
     const fourth = await restoreBackup(backup, options("d", 0), await third.backUp());
@@ -152,7 +155,7 @@ t.test(
   "restore --replace skips a pending safety distance once if both the backup and the replaced data have it",
   async (t) => {
     const first = await MemoryCluster.create("a".repeat(32));
-    await first.run(draw("INV"), NOVEMBER);
+    await first.run(UNUSED, NOVEMBER);
     const origin = await first.backUp();
     await first.run(batch("LOST", 50), NOVEMBER);
     const later = await readArchive([await first.backUp()], origin);

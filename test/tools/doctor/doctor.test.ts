@@ -66,8 +66,13 @@ const reportsOf = (...nodes: readonly object[]) =>
 
 t.test("doctor says that draws are paused, and names both ways to end that", async (t) => {
   t.same(problems(reportsOf(PAUSED, PAUSED, PAUSED)), [
-    "the cluster: draws are paused since the restore on 2026-11-19",
+    "the cluster: draws are paused since the restore on 2026-11-19, in all sequences",
   ]);
+  const named = (prefixes: readonly string[], more: boolean) =>
+    problems(reportsOf({ ...PAUSED, paused_sequences: { prefixes, more } }))[0];
+  t.match(named(["CN", "acme:INV"], false), /, in CN and acme:INV$/);
+  t.match(named(["CN", "acme:INV"], true), /, in CN, acme:INV and others$/);
+  t.match(named([], false), /, in new sequences and tenants$/);
   t.match(diagnose(reportsOf(PAUSED), NOW)[0]?.remedy, /folio finish-restore .*disasters\.md.*folio end-skipping/);
   t.same(problems(reportsOf(RESTORED, RESTORED)), ["the cluster: the restore on 2026-11-19 isn't finished"]);
 });

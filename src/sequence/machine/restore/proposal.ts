@@ -28,8 +28,6 @@ interface Knowledge {
   readonly rate: number;
   /** Since the newest known entry. */
   readonly elapsedMs: number;
-  /** How far the replaced data is ahead, in slots. */
-  readonly shortfall: number;
   /** Where the counters stand, in the state and in later histories. */
   readonly known: readonly Reach[];
   /** ms since the epoch. */
@@ -40,12 +38,8 @@ interface Knowledge {
  * Estimates a safety distance from the recent rate of draws.
  * @param state must be flushed, because its rows are scanned
  */
-export async function propose(
-  state: StateStore,
-  { rate, elapsedMs, shortfall, known, now }: Knowledge,
-): Promise<Proposal> {
-  const distanceAfter = (ms: number) => Math.min(DISTANCE_MAX, shortfall + proposeDistance(rate, ms));
-  const distance = distanceAfter(elapsedMs);
+export async function propose(state: StateStore, { rate, elapsedMs, known, now }: Knowledge): Promise<Proposal> {
+  const distance = proposeDistance(rate, elapsedMs);
   const knownOf = byPrefix(known);
   const outgrown = new Set<string>();
   for await (const definition of definitionsOf(state)) {
@@ -54,7 +48,7 @@ export async function propose(
     if (!counters.some((counter) => outgrows(definition, counter, distance, now))) continue;
     if (outgrown.add(definition.template || prefix).size >= FORMATS_SHOWN_MAX) break;
   }
-  return { distance, ifStopped: distanceAfter(0), outgrown: [...outgrown] };
+  return { distance, ifStopped: proposeDistance(rate, 0), outgrown: [...outgrown] };
 }
 
 /**

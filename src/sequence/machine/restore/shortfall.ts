@@ -1,7 +1,9 @@
 import type { StateStore } from "../../../raft/machine.js";
 import type { Definition } from "../../definition/definition.js";
 import { countUsable, todayOf } from "../../draws/ranges.js";
+import { NO_FLOOR } from "../../state/series.js";
 import { SequenceMachine } from "../sequence-machine.js";
+import { owedUpTo } from "./inherited-skips.js";
 import { counterId, type Reach } from "./reaches.js";
 
 export interface Shortfall {
@@ -24,7 +26,10 @@ export function findShortfall(
   for (const { folder, reaches } of replaced) {
     for (const reach of reaches) {
       const definition = tables.sequence(reach.prefix)?.definition;
-      const from = highest.get(counterId(reach)) ?? (definition && definition.start - definition.step);
+      const reached = highest.get(counterId(reach)) ?? (definition && definition.start - definition.step);
+      // The replaced data may have skipped an earlier restore's distance, which the restored state has yet to skip.
+      const owed = owedUpTo(tables, reach);
+      const from = owed === NO_FLOOR ? reached : Math.max(owed, reached ?? owed);
       const slots = distanceAfter(from, reach, definition, now);
       if (slots > (worst?.slots ?? 0)) worst = { folder, reach, slots };
     }

@@ -53,7 +53,7 @@ export interface RestoredCluster extends Omit<NewCluster, "safetyDistance">, Pic
   readonly readLater?: (loaded: LoadedState) => Promise<LaterHistory | undefined>;
   /** By default all keys are revoked, because one that was revoked after the backup would work again. */
   readonly keepsKeys?: boolean;
-  /** Reads the data of stopped nodes. The restore is rejected if it would issue one of their numbers again. */
+  /** Reads the data of stopped nodes. Their numbers are skipped, and a written distance must not be smaller. */
   readonly readReplaced?: (after: RestorePoint) => Promise<readonly ReplacedData[]>;
 }
 
@@ -116,7 +116,8 @@ export async function restoreStores(
     elapsedMs: now - knownUntil,
     now,
   });
-  if (shortfall !== undefined && shortfall.slots > safetyDistance) throw shortfallError(shortfall);
+  const isTooSmall = cluster.safetyDistance !== "auto" && shortfall !== undefined && shortfall.slots > safetyDistance;
+  if (isTooSmall) throw shortfallError(shortfall);
   if (safetyDistance > 0 || inheritsSkips(later, replaced)) assertPlausible({ from: time, to: now });
   const when = new Date(time).toISOString();
   const done = await continueAlone(
@@ -171,7 +172,7 @@ async function chooseDistance(state: StateStore, cluster: RestoredCluster, { rep
   const known = mergeReaches([...(await readReaches(state)), ...(later?.reaches ?? [])]);
   const shortfall = findShortfall(state, replaced, known, pace.now);
   if (isFinal) return { safetyDistance: chosen, shortfall };
-  const estimate = await propose(state, { ...pace, shortfall: shortfall?.slots ?? 0, known });
+  const estimate = await propose(state, { ...pace, known });
   const obstacle = obstacleToProposal(later, pace.elapsedMs);
   if (obstacle !== undefined && !isTrial) throw new ChoiceNeeded(noProposal(obstacle));
   const proposal = obstacle === undefined ? estimate : undefined;
@@ -192,7 +193,7 @@ function inheritsSkips(later: LaterHistory | undefined, replaced: readonly Repla
 function shortfallError({ folder, reach: { prefix, period, scopeKey, highest }, slots }: Shortfall): RecoveryRefused {
   const series = [prefix, period, scopeKey].filter((part) => part !== "").join(" ");
   return new RecoveryRefused(
-    `Nothing was changed: in ${folder}, ${series} has reached ${highest}, and this restore would issue some of those numbers again. ` +
+    `Nothing was changed: in ${folder}, ${series} has reached ${highest}, so more numbers were lost than the safety distance allows for. ` +
       `Set --safety-distance to at least ${slots}, or to auto.`,
   );
 }

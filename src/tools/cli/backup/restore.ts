@@ -71,7 +71,7 @@ function declareRestore() {
     )
     .option(
       "--compare-with <folders...>",
-      "data folders of stopped nodes to check; the restore fails if it would reissue numbers found in them",
+      "data folders of stopped nodes; the restore skips their numbers, and fails if they are further ahead than the safety distance",
     )
     .addOption(
       new Option(
@@ -106,7 +106,7 @@ const HELP = `
 Unless this is a --drill, stop the old cluster first, or both would issue the same numbers. An archive that still grows is rejected. If the command fails, the
 folders are unchanged. If it is interrupted, no node starts a cluster there until you run it again.
 
---replace first checks that the safety distance covers every number in the data that it replaces. It keeps that data in
+--replace skips the numbers of the data that it replaces, and rejects a safety distance that is smaller. It keeps that data in
 before-restore-*. Every restore also skips the numbers in BACKUP_TO, if that is set. A dry run of an archive, and --until, build a trial copy in TMPDIR.
 
 The backup's API keys are revoked, since keys that were revoked after it was taken would work again. Start the node with

@@ -117,6 +117,7 @@ export function toFinding(kind: Finding["kind"], listed: Listed): Finding {
     listedDocuments: [...documents.values()],
     listedDates: [...dates],
     ...(kind === "date" && { issue: dating?.issue }),
+    ...(kind === "void" && dating && { issuedFor: dating.date }),
     ...(kind === "document" && (agreement === "uuid" || agreement === "rounded") && { respelling: agreement }),
     ...(kind === "unknown" && listed.isOtherFormat && { isOtherFormat: true }),
     date: kind === "date" ? (dating?.date ?? "") : "",

@@ -84,6 +84,8 @@ export interface Finding {
   readonly isIssuedLater?: true;
   /** The document's date in Folio; "" unless the finding is about the date. */
   readonly date: string;
+  /** For a number that the list has as void: its date in Folio. */
+  readonly issuedFor?: string;
   readonly documentRef: string;
   /** When the number was issued; "" if it never was. */
   readonly time: string;

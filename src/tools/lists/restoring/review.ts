@@ -165,7 +165,7 @@ function repairer({ target, closings, repairs }: Repaired): (finding: Finding, r
     if (finding.kind === "unknown") return tryImport(finding, row);
     if (finding.kind === "date") return tryRedate(finding, row);
     if (finding.kind !== "void") return finding;
-    if (isClosed(row[1]) || isClosed(finding.date)) return { ...finding, reason: "its period is closed for good" };
+    if (isClosed(finding.issuedFor ?? row[1])) return { ...finding, reason: "its period is closed for good" };
     return void repairs.addChange("void", { row });
   };
 }

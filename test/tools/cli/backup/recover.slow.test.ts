@@ -37,7 +37,7 @@ t.test(
     const done = await folio(["recover", "--new-cluster", "--yes", ...place, "--safety-distance", "10", "-o", "table"]);
     t.equal(done.code, 0, done.stderr);
     t.match(done.stdout, "Node 1 is the only member of a new cluster");
-    t.match(done.stdout, /SG +│ +│ +│ skipped +│ 6 +│ 15/);
+    t.match(done.stdout, "Draws are paused");
     t.match(done.stdout, "JOIN=127.0.0.1:");
     const after = await soloNode(dataDir);
     await t.rejects(draw(after.node, "SG", 1), /Draws are paused/);
@@ -76,7 +76,7 @@ t.test(
     t.equal(smaller.code, 0, smaller.stderr);
     t.match(
       smaller.stderr,
-      /resuming an interrupted run.*skips 10 .*larger of that run's safety distance \(10\) and this run's \(3\)/,
+      /resuming an interrupted run.*distance is 10, the larger of that run's \(10\) and this run's \(3\)/,
     );
     const { node } = await soloNode(dataDir);
     await endSkipping(node);

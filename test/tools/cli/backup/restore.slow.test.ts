@@ -44,12 +44,12 @@ t.test("restore creates the first node of a new cluster, which continues from wh
   t.same(readdirSync(dataDir), ["state-1"], "a node that has lost its log keeps its state");
 });
 
-t.test("restore advances every counter by a safety distance, and prints it and the next steps", async (t) => {
+t.test("restore pauses every sequence, skips nothing yet, and prints the next steps", async (t) => {
   const { file, dataDir } = await backupOf(t, { SG: 5 }, "erp");
   const place = ["--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
   const { code, stdout, stderr } = await folio(["restore", file, ...place, "--safety-distance", "100", "-o", "table"]);
   t.equal(code, 0, stderr);
-  t.match(stdout, /SG +│ +│ +│ skipped +│ 6 +│ 105/);
+  t.notMatch(stdout, "Skipped numbers");
   t.match(
     stdout,
     `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${shellWord(dataDir)}`,
@@ -57,7 +57,10 @@ t.test("restore advances every counter by a safety distance, and prints it and t
   t.match(stdout, "JOIN=127.0.0.1:7070");
   t.match(stdout, RESTORE_RULE);
   t.notMatch(stdout, "at least 1");
-  t.match(stdout, /\n\nStop all nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/);
+  t.match(
+    stdout,
+    /\n\nStop all nodes of the old cluster .*: both would issue the same numbers\. .* more than 100 of them\.\n/,
+  );
   t.match(
     stdout,
     /\nThe API keys of erp were revoked\. .*\nTo regain access, choose a new admin key and start the node with ADMIN_API_KEYS=<admin-key>/,
@@ -113,7 +116,7 @@ t.test("a restore or recovery needs a safety distance, and with 0 it says what t
     const env = { FOLIO_SERVER: `http://127.0.0.1:${restPort}`, FOLIO_API_KEY: "admin-key" };
     t.match(await folio(["import", "SG", list, "--write", "--reason", "restore"], env), { code: 0 }, command[0] ?? "");
     await endSkipping(node);
-    t.same(await draw(node, "SG", 1), [6]);
+    t.same(await draw(node, "SG", 1), [7]);
     await node.stop(1000);
   }
 });

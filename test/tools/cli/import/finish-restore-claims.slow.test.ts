@@ -6,7 +6,7 @@ import { ENDED, invoice, invoices, restoredOffice } from "../harness/restored-of
 
 const PLAIN = { template: "{PREFIX}-{SEQ}", resetRule: "never" } as const;
 
-/** The backup ends at INV2026-0002, and the restore has skipped 3 to 102. */
+/** The backup ends at INV2026-0002, and a reset has skipped 3 to 102. The safety distance is 1000. */
 async function restored(t: Test) {
   const office = await restoredOffice(t);
   office.draw(invoices(1, 2));
@@ -27,7 +27,7 @@ t.test("a mistyped row writes nothing in its sequence, and only folio import ove
     /INV2026-4000 \(.*billing\.csv:5\) would move the counter past 3897 numbers .* next number would be INV2026-4001.*folio import/;
   const { index } = world;
   t.match(await finish(rows, "--dry-run"), { code: 4, stdout });
-  t.match(await finish(rows, "--yes"), { code: 4, stdout });
+  t.match(await finish(rows, "--yes", "--keep-paused"), { code: 4, stdout });
   t.equal(world.index, index);
   t.match(await finish([...rows, ...rowsOf("CN", [1])], "--yes"), { code: 4, stdout: "Imported: 1. Voided: 0." });
   t.equal(await isPaused(), true);
@@ -37,14 +37,14 @@ t.test("a mistyped row writes nothing in its sequence, and only folio import ove
   t.match(await finish([...rows, ...rowsOf("CN", [1])], "--yes"), ENDED);
 });
 
-t.test("rows may leave out skipped numbers, and go past them without a hole", async (t) => {
+t.test("the rows of a complete sequence may leave out skipped numbers, and go past them without a hole", async (t) => {
   const { finish, world } = await restored(t);
   const listed = [...invoices(1, 2), invoice(50), ...invoices(102, 104)];
-  t.match(await finish([...listed, ...invoices(106, 108)].reverse(), "--yes"), {
+  t.match(await finish([...listed, ...invoices(106, 108)].reverse(), "--complete", "INV", "--yes"), {
     code: 4,
     stdout: /INV2026-0106 \(.*\) would move the counter past 1 number .* would be INV2026-0109/,
   });
-  t.match(await finish(listed, "--yes"), ENDED);
+  t.match(await finish(listed, "--complete", "INV", "--yes"), ENDED);
   t.equal(world.number("INV"), "INV2026-0105");
 });
 
@@ -56,7 +56,8 @@ t.test("a jump is counted in each series' own steps and granted ranges", async (
   await folio("config set GR --template {PREFIX}-{SEQ} --reset-rule never --start 1 --maximum 2");
   await folio("config add-range GR 501 503");
   await restore();
-  const check = (rows: readonly string[]) => finish([...rowsOf("OLD", [1, 3, 100]), ...rows], "--dry-run");
+  const check = (rows: readonly string[]) =>
+    finish([...rowsOf("OLD", [1, 3, 100]), ...rows], "--complete", "*", "--dry-run");
   t.match(await check([...rowsOf("TEN", [10, 20]), ...rowsOf("GR", [1, 2, 501])]), { code: 0 });
   t.match(await check(rowsOf("TEN", [10, 40])), { code: 4, stdout: /TEN-40 .* past 2 numbers .* be TEN-50/ });
   t.match(await check(rowsOf("GR", [2])), { code: 4, stdout: /GR-2 .* past 1 number .* be GR-501/ });
@@ -91,7 +92,7 @@ t.test("before it asks, it says which excepted counters would start again", asyn
   await restore();
   const warned = async (except: string) => {
     const { stderr } = await atTerminal(["finish-restore", file([]), "--except", except, "-o", "json"], "n\n");
-    return /would start again[^\n]*\n((?: {2}.*\n)+)(?:.*\n)*End the skipping\?/.exec(stderr)?.[1];
+    return /would start again[^\n]*\n((?: {2}.*\n)+)(?:.*\n)*Resume \d+ sequences\?/.exec(stderr)?.[1];
   };
   t.equal(await warned("*:BON"), "  *:BON: a tenant\n");
   t.equal(await warned("globex:*"), "  globex:BON: a tenant\n");

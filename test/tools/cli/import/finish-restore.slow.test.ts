@@ -13,13 +13,13 @@ async function restored(t: Test) {
   return office;
 }
 
-t.test("the preview shows the first and last new rows, and the counters that haven't skipped", async (t) => {
+t.test("the preview shows the first and last new rows, and warns of counters that Folio can't know", async (t) => {
   const { stdout } = await (await restored(t)).finish(invoices(1, 20).reverse());
   t.same(stdout.match(/(?<=import INV2026-00)\d\d(?=: 2026-11-02, document d)/g), ["06", "07", "08", "18", "19", "20"]);
-  t.match(stdout, /haven't skipped yet.*\n {2}INV 2026\nWarning: Folio can't know the sequences/);
+  t.match(stdout, /\nWarning: Folio can't know the sequences/);
 });
 
-t.test("a year, sequence, tenant or site that is in no list keeps the skipping going", async (t) => {
+t.test("a year, sequence, tenant or site that is in no list keeps draws paused", async (t) => {
   const { finish, draw, restore, world, isPaused, folio } = await restoredOffice(t);
   await folio("config set INV --any-date");
   world.configured("CN", SHARED);
@@ -65,9 +65,9 @@ t.test("numbers of a period that is closed for good need no list, unlike those o
   await folio("periods close INV 2026-10 --reason booked");
   await restore();
   t.match(await finish([], "--yes"), { code: 4, stdout: /1 in use, but in no list.*\n {4}INV2026-0002/ });
-  t.match(await finish([invoice(1), october], "--yes"), { code: 4, stdout: "1 with a different date" });
+  t.match(await finish([invoice(1), october], "--dry-run"), { code: 0, stdout: "Warning: 1 with a different date" });
   const voided = september.replace("valid", "void");
-  t.match(await finish([voided, october], "--dry-run"), { code: 4, stdout: "its period is closed for good" });
+  t.match(await finish([voided, october], "--dry-run"), { code: 0, stdout: "its period is closed for good" });
   t.match(await finish([october], "--yes"), ENDED);
 });
 
@@ -84,7 +84,7 @@ t.test("a period that was only closed for good after the restore still needs its
   t.match(await finish([], "--dry-run"), { code: 0 }, "once the restore is finished, every close counts");
 });
 
-t.test("the skipping doesn't end if the question didn't say so", async (t) => {
+t.test("finish-restore resumes no sequence if the question didn't say so", async (t) => {
   const { atTerminal, file, isPaused } = await restored(t);
   // The preview rejects d5's new number, because it can't tell that the void frees that document.
   const list = file([...invoices(1, 4), invoice(5, { document: "", status: "void" }), invoice(6, { document: "d5" })]);
@@ -102,7 +102,7 @@ t.test("a status may have capitals", async (t) => {
   t.match(await (await restored(t)).finish(rows, "--dry-run"), { code: 0, stdout: "INV: 5 rows: 1 to void\n" });
 });
 
-t.test("on a cluster that isn't skipping, only a dry run works, and any change is a difference", async (t) => {
+t.test("on a cluster that isn't paused, only a dry run works, and any change is a difference", async (t) => {
   const { finish, draw, world, make } = await restoredOffice(t);
   draw(invoices(1, 3));
   const reader = ["--api-key", await make("auditor", "reader")];
@@ -133,7 +133,7 @@ t.test("with --as-of, a dry run accepts lists from any moment since then", async
   t.match(await finish(later, "--yes", ...asOf), { code: 2, stderr: "--as-of needs --dry-run" });
 });
 
-t.test("--keep-paused imports, and leaves the skipping to a later run", async (t) => {
+t.test("--keep-paused imports, and leaves the pause to a later run", async (t) => {
   const { script, file, isPaused, world } = await restored(t);
   const run = async (...options: string[]) =>
     JSON.parse((await script(["finish-restore", file(invoices(1, 7)), ...options])).stdout);
@@ -142,7 +142,7 @@ t.test("--keep-paused imports, and leaves the skipping to a later run", async (t
   t.equal(await isPaused(), true);
   const { index } = world;
   t.has(await run("--yes"), { written: false, skipping_ended: true, sequences: [{ to_import: 0, imported: 0 }] });
-  t.equal(world.index, index + 1, "the second run only ends the skipping");
+  t.equal(world.index, index + 2, "the second run only resumes the sequence, and ends the pause");
 });
 
 t.test("a row that contradicts Folio or another row changes nothing", async (t) => {
@@ -154,12 +154,15 @@ t.test("a row that contradicts Folio or another row changes nothing", async (t) 
     ],
     "1 listed for several documents": [invoice(5), invoice(6), invoice(6, { document: "x" })],
     "1 never issued:\n    R-17: does not match": [invoice(5), "R-17,2026-11-02,x,valid,INV,"],
-    "INV2026-0005: 2025-11-02 is outside the number's period": ["INV2026-0005,2025-11-02,d5,valid,INV,"],
     "Problem: the import is rejected: .*d1": [invoice(5), invoice(6, { document: "d1" })],
     "LOST: 1 row: 1 problem": [invoice(5), "L-1,2026-11-02,x,valid,LOST,"],
   };
   for (const [output, rows] of Object.entries(cases))
-    t.match(await finish([...invoices(1, 4), ...rows], "--yes"), { code: 4, stdout: new RegExp(output) }, output);
+    t.match(
+      await finish([...invoices(1, 4), ...rows], "--yes", "--keep-paused"),
+      { code: 4, stdout: new RegExp(output) },
+      output,
+    );
   t.match((await finish([...invoices(1, 5), "R-17,,,valid,INV,"])).stderr, "two documents get one number");
   t.equal(world.index, index);
 });
@@ -182,7 +185,7 @@ t.test("a lost tenant is created again, unless its id looks misspelt", async (t)
   await restore();
   t.match(await finish([acme, "CN-2,2026-11-02,a2,valid,CN,Acme"], "--yes"), { code: 4, stdout: "letter case" });
   t.match(await finish([acme, "CN-1,2026-11-02,g1,valid,CN,globex"], "--yes"), ENDED);
-  t.equal(world.number("globex:CN"), "CN-2");
+  t.equal(world.number("globex:CN"), "CN-1002");
 });
 
 t.test("after a lost change of the format, each run imports the rows of the current one", async (t) => {
@@ -192,7 +195,7 @@ t.test("after a lost change of the format, each run imports the rows of the curr
   await folio("config set INV --template R{YYYY}-{SEQ}");
   t.match(await finish([...rows, invoice(8)], "--dry-run"), { code: 4, stdout: "INV2026-0008: has an earlier format" });
   t.match(await finish(rows, "--yes"), ENDED);
-  t.equal(world.number("INV"), "R2026-8");
+  t.equal(world.number("INV"), "R2026-1008");
 });
 
 t.test("a number that was imported without a date belongs to the year in its text", async (t) => {
@@ -220,18 +223,33 @@ t.test("a run that fails after any of its writes is finished by the next", async
   }
 });
 
-t.test("if a repair is rejected, the check finds that it is still needed", async (t) => {
-  const { finish, draw, restore, folio, isPaused } = await restoredOffice(t);
-  draw([invoice(1, { date: "2026-09-30" }), invoice(2)]);
-  await folio("periods close INV 2026-09 --hard --reason audited");
-  await restore();
-  // Without a date, the preview can't tell that the number's period is closed.
-  const rows = ["INV2026-0001,,d1,void,INV,", invoice(2, { status: "void" })];
-  t.match(await finish(rows, "--yes"), { code: 4, stdout: /Voided: 1\..*1 to void.*a void is rejected: .*closed/s });
-  t.equal(await isPaused(), true);
-});
+t.test(
+  "a void without a date is only a warning if Folio has its number in a period that is closed for good",
+  async (t) => {
+    const { finish, draw, restore, folio } = await restoredOffice(t);
+    draw([invoice(1, { date: "2026-09-30" }), invoice(2)]);
+    await folio("periods close INV 2026-09 --hard --reason audited");
+    await restore();
+    const rows = ["INV2026-0001,,d1,void,INV,", invoice(2, { status: "void" })];
+    t.match(await finish(rows, "--yes"), { code: 0, stdout: /Voided: 1\..*Warning: .*INV2026-0001.*closed for good/s });
+  },
+);
 
-t.test("a repair that is accepted, but doesn't make the lists agree, keeps the skipping going", async (t) => {
+t.test(
+  "if a void is rejected, finish-restore finds that it is still needed, and the sequence stays paused",
+  async (t) => {
+    const { finish, backend, isPaused } = await restored(t);
+    const { propose } = backend;
+    // As if another operator had deleted the sequence for a moment.
+    backend.propose = (command, ...rest) =>
+      propose.call(backend, command.kind === "void" ? { ...command, prefix: "GONE" } : command, ...rest);
+    const rows = [invoice(1, { status: "void" }), ...invoices(2, 5)];
+    t.match(await finish(rows, "--yes"), { code: 4, stdout: /Voided: 0\..*1 to void.*a void is rejected/s });
+    t.equal(await isPaused(), true);
+  },
+);
+
+t.test("finish-restore shows a date that still differs after its repair, and resumes the sequence", async (t) => {
   const { finish, backend, isPaused } = await restored(t);
   const { propose } = backend;
   // As if another operator had corrected the same date a moment later.
@@ -242,8 +260,11 @@ t.test("a repair that is accepted, but doesn't make the lists agree, keeps the s
       ...rest,
     );
   const rows = [invoice(1, { date: "2026-11-03" }), ...invoices(2, 5)];
-  t.match(await finish(rows, "--yes"), { code: 4, stdout: /Redated: 0\..*2026-11-09 becomes 2026-11-03/s });
-  t.equal(await isPaused(), true);
+  t.match(await finish(rows, "--yes"), {
+    code: 0,
+    stdout: /Redated: 0\..*2026-11-09 becomes 2026-11-03.*apart from the warnings/s,
+  });
+  t.equal(await isPaused(), false);
 });
 
 t.test("lists are read as editors save them", async (t) => {

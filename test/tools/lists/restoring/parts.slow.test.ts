@@ -32,7 +32,7 @@ async function office(t: Test) {
     const options = { lists, spool, partRows, restoreId, isExcepted: false, isPaused: true };
     const found = await reviewSequence(client, "INV", { ...options, exportMonth: monthExport(connection, "INV") });
     const { repairs, differences, closedRows } = found;
-    const kinds = differences.kinds.map(({ kind, count }) => [kind, count]);
+    const kinds = [...differences.kinds, ...found.harmless.kinds].map(({ kind, count }) => [kind, count]);
     const summary = { ...repairs.counts, ...Object.fromEntries(kinds), closedRows, problems: differences.problems };
     return { ...found, summary };
   };

@@ -1,4 +1,4 @@
-import { isPaused, type UnfinishedImport } from "../../../bounds/bounds.js";
+import type { UnfinishedImport } from "../../../bounds/bounds.js";
 import type { CivilDate } from "../../../definition/civil-date.js";
 import type { Definition } from "../../../definition/definition.js";
 import { periodOf } from "../../../definition/period.js";
@@ -70,7 +70,7 @@ function statusOf(reading: Reading, prospect: Prospect): Status {
     nextCounter,
     nextFullNumber: fullNumbers[0],
     refusal,
-    isPaused: isPaused(reading.tables, definition.prefix),
+    isPaused: reading.machine.isPaused(definition.prefix),
     remaining: use?.left,
     totalGenerated: ledger.issued,
     lastGenerated: ledger.lastGenerated,
@@ -87,7 +87,7 @@ export function previewNumbers(
   if (isAbsent(sequence)) return sequence;
   const upcoming = upcomingNumbers(reading.tables, { sequence, scope, date }, { count }, reading.commandContext());
   const period = periodOf(date ?? localDate(reading.now, sequence.definition.zoneTransitions), sequence.definition);
-  return { ...upcoming, period, isPaused: isPaused(reading.tables, prefix) };
+  return { ...upcoming, period, isPaused: reading.machine.isPaused(prefix) };
 }
 
 /**
