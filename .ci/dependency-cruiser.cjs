@@ -314,7 +314,7 @@ module.exports = {
     only(
       "import-needs-no-server",
       "^src/tools/lists/(?!spreadsheet/|number-lists/)",
-      ["^src/tools/(api-calls|lists)/", sequenceRules, "^src/lib/(assert|csv-writer|shell-word|time)\\.ts$", builtIns],
+      ["^src/tools/(api-calls|lists)/", sequenceRules, "^src/lib/(assert|csv-writer|restore-rule|shell-word|time)\\.ts$", builtIns],
       "An import is planned from lists and the numbering rules. Its caller supplies the connection.",
     ),
     only(
@@ -369,7 +369,7 @@ module.exports = {
         "^src/shop/domain/orders/(money|refunds)\\.ts$",
         "^src/lib/(escape-invisible|net/loopback|single-use-id)\\.ts$",
         serverApi,
-        "^src/tools/api-calls/(audit-reader|calls|closings|draws|errors|local-day|pages|ranges|responses|snippets|today)\\.ts$",
+        "^src/tools/api-calls/(audit-reader|calls|closings|draws|errors|local-day|pages|paused-sequences|ranges|responses|snippets|today)\\.ts$",
         "^src/client/(error|idempotency-lanes|rest/(core|long-read))\\.ts$",
         "^src/sequence/public/(definitions|names|reports)\\.ts$",
         "^docs/examples/[^/]+\\.(cs|java|php)$",

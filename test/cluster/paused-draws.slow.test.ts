@@ -162,7 +162,7 @@ async function checkStatuses(t: Test, { cluster }: Disaster): Promise<void> {
   const status = JSON.stringify(await caller.send(request, (text) => text));
   t.match(status, DRAWS_PAUSED);
   t.match(status, /paused\W+true/);
-  t.notMatch(status, /next_?counter/i);
+  t.match(status, '"next_counter":null');
   for (const demo of ["basic", "concurrent", "gaps", "load-test", "failover"])
     t.has(await call(`/demo/${demo}`, "POST"), { success: false, summary: DRAWS_PAUSED, sequences: [] }, demo);
 }

@@ -28,16 +28,7 @@ export {
   rejectsImportsAboveCounter,
   type UnfinishedImport,
 } from "./list-ends.js";
-export {
-  awaitsList,
-  followChange,
-  followCounter,
-  isPaused,
-  pauseNewSequence,
-  pauseOf,
-  pauseSequence,
-  resumeSequence,
-} from "./pause.js";
+export { followChange, followCounter, pauseNewSequence, pauseSequence, resumeSequence } from "./pause.js";
 export {
   firstFresh,
   firstSlot,
@@ -48,7 +39,7 @@ export {
   type SeriesPosition,
 } from "./position.js";
 export { lastSkippedDay, recordSkip, resetBelowSkip, resetToRemember } from "./restored-counters.js";
-export { isSkipping, noteImport, wasImportedSinceRestore } from "./since-restore.js";
+export { awaitsList, isPaused, isSkipping, noteImport, pauseOf, wasImportedSinceRestore } from "./since-restore.js";
 export { addSkipPoints } from "./skip-points.js";
 export { notGrantedIn, SKIP_FIELDS, SKIP_REASONS, skipDetails, skipOf, withSkip } from "./skip-records.js";
 export {

@@ -22,8 +22,7 @@ import {
   type SeriesRef,
 } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
-import { awaitsList } from "./pause.js";
-import { isSkipping } from "./since-restore.js";
+import { awaitsList, isSkipping } from "./since-restore.js";
 
 // An import takes many commands, and may stop after any of them. So its first command announces the last number that
 // the list has for each series: the list end. A draw that comes before the import has finished skips past that end

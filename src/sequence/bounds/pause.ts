@@ -7,13 +7,13 @@ import { localDate } from "../definition/time-zone.js";
 import { isSameForm } from "../definition-checks/uniqueness.js";
 import { reaches } from "../draws/select-series.js";
 import { BEFORE_ALL_DAYS, type CarriedCounter, NOTHING_ISSUED, type Sequence } from "../state/ledger.js";
-import { currentCounter, type DeferredSkip, NO_FLOOR, type Series, type SeriesRef } from "../state/series.js";
+import { currentCounter, type DeferredSkip, NO_FLOOR, type SeriesRef } from "../state/series.js";
 import { identityText } from "../state/series-identity.js";
 import type { SequencePause, SequenceState } from "../state/state.js";
 import { appendCarried } from "./carried-counters.js";
 import { deferredSkipOf, distanceEnd, putDeferredSkip } from "./deferred-skips.js";
 import { recordSkip } from "./restored-counters.js";
-import { isSkipping } from "./since-restore.js";
+import { pauseOf } from "./since-restore.js";
 
 // A restore pauses every sequence, until an operator has imported its lost numbers and resumes it. Only the nodes hold
 // draws back (server/node/draw-pause.ts). Imports, resets and changes follow their ordinary rules meanwhile, so redoing
@@ -25,23 +25,6 @@ import { isSkipping } from "./since-restore.js";
 
 const LAST_DAY = daysFromCivil({ year: YEAR_MAX, month: 12, day: 31 });
 const NOTHING_TO_SKIP: SequencePause = { highest: NOTHING_ISSUED, latestDay: BEFORE_ALL_DAYS, gap: 0 };
-
-/** Whether the sequence waits for its lists. One that doesn't exist does too, since the restore may have lost it. */
-export function isPaused(state: SequenceState, prefix: string): boolean {
-  const restore = state.restore();
-  if (restore?.pause === undefined) return isSkipping(restore);
-  return state.pauses.of(prefix) !== undefined || state.sequence(prefix) === undefined;
-}
-
-/** The pause of a sequence that can resume on its own; undefined if it has resumed, or doesn't exist. */
-export function pauseOf(state: SequenceState, prefix: string): SequencePause | undefined {
-  return state.restore()?.pause && state.pauses.of(prefix);
-}
-
-/** Whether a list may have numbers of the series that Folio drew itself: before a restore, or in the lost data. */
-export function awaitsList(state: SequenceState, series: Series): boolean {
-  return pauseOf(state, series.prefix) !== undefined || deferredSkipOf(state, series, series) !== undefined;
-}
 
 /** Pauses a sequence, and leaves skips to these series' next draws. A lost sequence only gets the skips. */
 export function pauseSequence(

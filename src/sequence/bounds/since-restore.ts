@@ -1,7 +1,25 @@
-import type { SeriesRef } from "../state/series.js";
-import type { Restore, SequenceState, SinceRestore } from "../state/state.js";
+import type { Series, SeriesRef } from "../state/series.js";
+import type { Restore, SequencePause, SequenceState, SinceRestore } from "../state/state.js";
+import { deferredSkipOf } from "./deferred-skips.js";
 
 const NOTHING: SinceRestore = { index: 0, skipPoints: [], importedIndex: 0 };
+
+/** Whether the sequence waits for its lists. One that doesn't exist does too, since the restore may have lost it. */
+export function isPaused(state: SequenceState, prefix: string): boolean {
+  const restore = state.restore();
+  if (restore?.pause === undefined) return isSkipping(restore);
+  return state.pauses.of(prefix) !== undefined || state.sequence(prefix) === undefined;
+}
+
+/** The pause of a sequence that can resume on its own; undefined if it has resumed, or doesn't exist. */
+export function pauseOf(state: SequenceState, prefix: string): SequencePause | undefined {
+  return state.restore()?.pause && state.pauses.of(prefix);
+}
+
+/** Whether a list may have numbers of the series that Folio drew itself: before a restore, or in the lost data. */
+export function awaitsList(state: SequenceState, series: Series): boolean {
+  return pauseOf(state, series.prefix) !== undefined || deferredSkipOf(state, series, series) !== undefined;
+}
 
 /** Whether the cluster is between a restore below level 18, which skipped at once, and `folio end-skipping`. */
 export function isSkipping(restore: Restore | undefined): restore is Restore {

@@ -1,9 +1,11 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
-import { DrawsPaused } from "../../lib/errors.js";
+import { DrawsPaused, OperatingFailure } from "../../lib/errors.js";
 import { DRAWS_PAUSED, RESTORE_STEPS } from "../../lib/restore-rule.js";
 import { caughtUp, type Replica } from "../../raft/host.js";
 import type { SequenceMachine } from "../../sequence/public/host.js";
+import { localName } from "../../sequence/public/names.js";
+import { listPaused } from "../../sequence/public/queries.js";
 import type { Command } from "../../sequence/public/requests.js";
 import type { Backend } from "../api/backend.js";
 import { commandFailure } from "./replica-calls.js";
@@ -55,6 +57,22 @@ export class DrawPause {
     const isPaused = "prefix" in command && this.#machine.isPaused(command.prefix);
     if (isPaused && this.#machine.takesNumbers(command)) throw new DrawsPaused();
     return propose(Math.max(1, endsAt - performance.now()));
+  }
+}
+
+/** A scrape reads no more paused sequences than this. Those without a tenant come first. */
+const SEQUENCES_MAX = 1000;
+
+/** The names of the paused sequences, without their tenants. */
+export async function pausedNames(backend: Pick<Backend, "cluster" | "query">): Promise<readonly string[]> {
+  if (backend.cluster().pause === undefined) return [];
+  try {
+    const { answer } = await backend.query(listPaused, { after: "", limit: SEQUENCES_MAX }, "local");
+    return [...new Set(answer?.sequences.map(({ prefix }) => localName(prefix)))];
+  } catch (error) {
+    // A node that can't read its state must still give its other metrics.
+    if (error instanceof OperatingFailure) return [];
+    throw error;
   }
 }
 

@@ -21,7 +21,7 @@ import { ignoredSettings, logSettings } from "./bootstrap/ignored-settings.js";
 import { NO_INITIAL_SEQUENCES, readInitialSequences } from "./bootstrap/initial-sequences.js";
 import { Seeder, seedCommand } from "./bootstrap/seeder.js";
 import { ReplicatedKeys } from "./cluster-keys.js";
-import { DrawPause, logPause } from "./draw-pause.js";
+import { DrawPause, logPause, pausedNames } from "./draw-pause.js";
 import { reportFailedCommands } from "./failed-commands.js";
 import { openSecurity } from "./join/tls.js";
 import { noteMemberChange } from "./member-changes.js";
@@ -230,7 +230,7 @@ function registerViews(
   { backend, host, sequence }: { backend: Backend; host: ReplicaHost; sequence: SequenceMachine },
 ): void {
   registerClusterGauges(registry, () => backend.cluster());
-  registerPauseGauge(registry, backend);
+  registerPauseGauge(registry, () => pausedNames(backend));
   registerKeyGauges(registry, () => sequence.idempotencyKeys(systemClock.wall()));
   registerCertificateGauge(registry, () => security.certificates());
   registerDiskGauges(registry, config.dataDir);

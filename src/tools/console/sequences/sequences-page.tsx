@@ -168,7 +168,7 @@ function nextNumberCell({
 }: Listed): ComponentChildren {
   if (!isActive) return <span class="aside">deactivated</span>;
   if (isForTenants) return <span class="aside">one for each tenant</span>;
-  if (scope !== "global") return <span class="aside">one for each {fieldLabel(scope)}</span>;
+  if (scope !== "global" && !status?.paused) return <span class="aside">one for each {fieldLabel(scope)}</span>;
   return status?.next_full_number ?? <NoNextNumber status={status} />;
 }
 

@@ -128,7 +128,7 @@ t.test("a wrong date, and a void in a period that is closed for good, keep nothi
   const { finish, folio, draw, restore, world } = await restoredOffice(t);
   const old = { date: "2025-12-30", document: "old" };
   draw([invoice(1, old), ...invoices(1, 2)]);
-  await folio("close INV 2025 --hard --yes --reason final");
+  await folio("periods close INV 2025 --hard --reason final");
   await restore();
   const misdated = "INV2026-0002,2024-05-05,d2,valid,INV,";
   const result = await finish(
