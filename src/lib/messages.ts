@@ -1,3 +1,5 @@
+import { shellWord } from "./shell-word.js";
+
 /**
  * A message without its wording: an id in a catalog, and the values of its placeholders. State machines store these
  * instead of sentences, so that nodes with different wording still write the same bytes.
@@ -14,11 +16,15 @@ export interface Message {
 type MessageValue = string | number | Message | readonly MessageValue[];
 type MessageValues = Readonly<Record<string, MessageValue>>;
 
-/** Sentences by id. A placeholder starts with a lowercase letter, as in `{prefix}`, so `{SEQ}` is plain text. */
+/**
+ * Sentences by id. A placeholder starts with a lowercase letter, as in `{prefix}`, so `{SEQ}` is plain text.
+ * `{site|shell}` quotes its value for a shell. A value can't be stored in quotes, because quoting depends on the
+ * platform's Unicode version.
+ */
 export type Catalog = Readonly<Record<string, string>>;
 
 type Placeholders<Text> = Text extends `${string}{${infer Name}}${infer Rest}`
-  ? (Name extends Uncapitalize<Name> ? Name : never) | Placeholders<Rest>
+  ? (Name extends Uncapitalize<Name> ? (Name extends `${infer Bare}|shell` ? Bare : Name) : never) | Placeholders<Rest>
   : never;
 
 /** The arguments that follow an id: its values, if its sentence has placeholders. */
@@ -33,7 +39,10 @@ export function renderMessage(catalog: Catalog, message: Message): string {
     return "id" in value ? renderMessage(catalog, value) : value.map(show).join(", ");
   };
   const sentence = catalog[message.id] ?? JSON.stringify(message);
-  return sentence.replace(/\{([a-z]\w*)\}/g, (_, name: string) => show(message.values[name]));
+  return sentence.replace(/\{([a-z]\w*)(\|shell)?\}/g, (_, name: string, shell?: string) => {
+    const text = show(message.values[name]);
+    return shell === undefined ? text : shellWord(text);
+  });
 }
 
 /** ASCII's record separator, which no sentence starts with. */

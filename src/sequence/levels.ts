@@ -8,6 +8,10 @@ import { defineLevels } from "../lib/levels.js";
 const SINCE = {
   /** A restore only pauses, and each sequence resumes on its own (bounds/pause.ts). */
   pausesSequences: 18,
+  /** A sequence that began with an import or reset opens no counter in an earlier period (draws/earlier-periods.ts). */
+  guardsEarlierPeriods: 18,
+  /** ChangeSettings can set the time zone of new sequences. */
+  changesDefaultZone: 18,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -347,6 +347,8 @@ export class NumberingWorld {
   }
 }
 
-export function changeSettings(settings: Pick<ChangeSettings, "autoCreate" | "idempotencyKeysMax">): ChangeSettings {
+export function changeSettings(
+  settings: Pick<ChangeSettings, "autoCreate" | "idempotencyKeysMax" | "zone">,
+): ChangeSettings {
   return { kind: "changeSettings", provenance: NOBODY, ...settings, reason: "growth" };
 }

@@ -5,6 +5,7 @@ import {
   ENDS_MAX,
   firstSlot,
   followCounter,
+  isPaused,
   type LastListed,
   locate,
   noteEnds,
@@ -21,6 +22,7 @@ import { outsideRefusal } from "../definition-checks/letters.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
 import { tenantCopy, unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { type Allocation, createSequence, indexInAudit, takeNumbers } from "../draws/allocate.js";
+import { noteTakeover } from "../draws/earlier-periods.js";
 import {
   drawnMeanwhile,
   grantRefusal,
@@ -163,6 +165,8 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
     profiledDrawRefusal(definition, range, { ...place, scope });
   if (violation !== undefined) return violation;
   if (known === undefined) createSequence(state, sequence);
+  // After a restore, an import brings back Folio's own lost draws.
+  noteTakeover(sequence, place.date, !isPaused(state, prefix), context);
   return importNumbers(state, list, parts, floor, context);
 }
 

@@ -27,6 +27,7 @@ import { localDate } from "../definition/time-zone.js";
 import { profiledResetRefusal } from "../definition-checks/profiles.js";
 import { unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
+import { noteTakeover } from "../draws/earlier-periods.js";
 import { dateRefusal, scopeRefusal } from "../draws/select-series.js";
 import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import { freezePool } from "../slots/pool.js";
@@ -146,6 +147,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   indexReset(state, series, plan, context);
   waiveSkipIfForced(state, definition, series, plan, context.index);
   ledger.resetVersion = definition.version;
+  noteTakeover(sequence, place.date, newValue > 0, context);
   const carriesLost = ledger.carried.some(({ isLost }) => isLost);
   const done = finishMove(state, target, series, { ...plan, carried: position.carried }, context);
   moveDeferredSkip(state, series, { ...plan, carriesLost }, context);

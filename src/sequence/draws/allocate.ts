@@ -33,6 +33,7 @@ import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { localName, tenantOf, withTenant } from "../tenants.js";
+import { earlierPeriodRefusal } from "./earlier-periods.js";
 import { mayReuseOn, rangeToDrawFrom } from "./ranges.js";
 import {
   backdatingRefusal,
@@ -115,6 +116,8 @@ export function planInSequence(
   const { count, scope } = wanted;
   const position = locate("draw", state, sequence, { place, scope, given }, context.time);
   const { found, issued, floor, pending } = position;
+  const unopened = found === undefined ? earlierPeriodRefusal(state, sequence, { place, scope }, floor) : undefined;
+  if (unopened !== undefined) return unopened;
   // Looking for expired reservations takes a scan of the pool, so only a draw that seems backdated pays for it.
   const backdated =
     backdatingRefusal(definition, found, place.day) &&

@@ -48,6 +48,11 @@ export interface Ledger {
   atRestore: Extent | undefined;
   /** The entry that last resumed the sequence with complete lists, which cancels all earlier deferred skips; 0 if none. */
   completeIndex: number;
+  /**
+   * A draw opens no counter in a period that ends before this day (draws/earlier-periods.ts), in days since 1970-01-01;
+   * undefined unless the sequence began with an import or reset.
+   */
+  takeoverDay: number | undefined;
 }
 
 /** How far a sequence's numbers go. */
@@ -183,6 +188,7 @@ export function emptyLedger(prefix: string, width: number, former?: FormerSequen
     unskipped: undefined,
     atRestore: undefined,
     completeIndex: 0,
+    takeoverDay: undefined,
   };
 }
 

@@ -14,6 +14,7 @@ export interface Settings {
   /** When a ChangeSettings command last set each value, ms; absent if it still has the value from SeedSettings. */
   readonly autoCreateChangedAt?: number | undefined;
   readonly idempotencyKeysMaxChangedAt?: number | undefined;
+  readonly timeZoneChangedAt?: number | undefined;
 }
 
 export const RETENTION_MS_MAX = 366 * 24 * HOUR_MS;

@@ -75,10 +75,14 @@ function definitionOf({ world }: ChangingSequence) {
   return definition;
 }
 
-/** Draws for two known sites and a new one, today and in two other years, and returns the counters. */
+/**
+ * Draws for two known sites and a new one, today and in two other years, and returns the counters. A period before the
+ * sequence's first import or reset has none, and gets NaN.
+ */
 function nextCounters(sequence: ChangingSequence, dates = ["", "2025-12-31", "2027-06-30"]): number[] {
   const results = dates.flatMap((date) => ["HQ", "NY", "LA"].map((name) => sequence.draw(name, date)));
   return results.flatMap((result) => {
+    if (result.kind === "refused" && /began with an import or reset/.test(result.detail)) return [Number.NaN];
     if (result.kind !== "drawn") throw new Error(`not drawn: ${JSON.stringify(result)}`);
     return counters(result);
   });

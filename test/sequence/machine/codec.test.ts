@@ -126,7 +126,12 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
     ),
   }),
   delete: fc.record({ prefix, reason: text, force: flag, expectedVersion: optional(number) }),
-  changeSettings: fc.record({ autoCreate: optional(flag), idempotencyKeysMax: optional(number), reason: text }),
+  changeSettings: fc.record({
+    autoCreate: optional(flag),
+    idempotencyKeysMax: optional(number),
+    zone: optional(zone),
+    reason: text,
+  }),
   setClockBack: fc.record({ reason: text }),
   reserve: fc.record({
     prefix,

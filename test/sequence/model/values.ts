@@ -196,4 +196,5 @@ export const RANGE_CHANGES: readonly DefinitionChange[] = [
 export const CLUSTER_SETTINGS = {
   autoCreate: pick(undefined, true, false),
   idempotencyKeysMax: pick(undefined, 1, 2, 3, 4, 6, 1000, 1000),
+  zone: pick(undefined, undefined, undefined, FAR_EAST_ZONE, { timeZone: "UTC", zoneTransitions: [] }),
 };

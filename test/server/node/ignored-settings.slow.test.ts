@@ -26,7 +26,7 @@ t.test("only a variable that was set and differs is reported", async (t) => {
   t.same(notes({ AUTO_CREATE: "true", TIME_ZONE: "utc", IDEMPOTENCY_RETENTION_HOURS: "24" }), []);
   t.match(notes({ AUTO_CREATE: "true", TIME_ZONE: "Asia/Tokyo", IDEMPOTENCY_KEYS_MAX: "9" }, { autoCreate: false }), [
     /^AUTO_CREATE is true, but the cluster uses false.*change-settings --auto-create /,
-    /^TIME_ZONE is Asia\/Tokyo, but the cluster uses UTC/,
+    /^TIME_ZONE is Asia\/Tokyo, but the cluster uses UTC.*change-settings --time-zone Asia\/Tokyo /,
     /^IDEMPOTENCY_KEYS_MAX is 9, but the cluster uses 5000000.*change-settings --idempotency-keys-max 9 /,
   ]);
 });

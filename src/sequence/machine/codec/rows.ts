@@ -102,6 +102,7 @@ export function decodeLedger(prefix: string, bytes: Uint8Array): Ledger {
     unskipped: stored.unskipped,
     atRestore: stored.atRestore,
     completeIndex: stored.completeIndex,
+    takeoverDay: stored.takeoverDay,
   };
 }
 

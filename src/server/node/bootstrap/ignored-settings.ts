@@ -1,5 +1,6 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
+import { shellWord } from "../../../lib/shell-word.js";
 import { HOUR_MS, instantText } from "../../../lib/time.js";
 import { RETENTION_MS_MAX, type Settings } from "../../../sequence/public/requests.js";
 import type { Backend, IgnoredSetting } from "../../api/backend.js";
@@ -52,7 +53,7 @@ export function ignoredSettings(
     TIME_ZONE: {
       given: config.timeZone,
       used: settings.timeZone || "UTC",
-      advice: `${ONLY_AT_CREATION}. Update it, and set each sequence's time_zone instead`,
+      advice: advise(`--time-zone ${shellWord(config.timeZone)}`, settings.timeZoneChangedAt),
     },
   };
   return config.explicitSeeds.flatMap((variable) => {

@@ -543,7 +543,7 @@ function formerMemberNotice(id: number, dataDir: string): string {
 async function fetchTimeZone(servers: readonly string[], apiKey: string, ca: string | undefined): Promise<string> {
   const client = new FolioRestClient({ servers, apiKey, ...(ca === undefined ? {} : { ca }) });
   const cluster = await byName(client).call("getCluster", {});
-  return cluster.time_zone || "UTC (default; set TIME_ZONE for a new cluster to change it)";
+  return cluster.time_zone || "UTC (default; choose one with folio change-settings --time-zone)";
 }
 
 function tlsVariables(id: number, certificates: Certificates | undefined): NodeJS.ProcessEnv {

@@ -24,6 +24,7 @@ import { datesOf } from "./calendar.js";
 import { noteIssued, resetNotes } from "./carried.js";
 import { keepOnlyDate, latestKeptDate } from "./date-order.js";
 import { keptSpelling, spellings } from "./documents.js";
+import { noteTakeover } from "./earlier-periods.js";
 import { lacksCentury, lacksScope, numberFormat, profileAllowsNumbers } from "./formats.js";
 import { hasText } from "./letters.js";
 import {
@@ -224,6 +225,7 @@ function judgeNumbers(books: Books, call: Call<Import>): void {
   const last = command.first + (command.count - 1) * target.sequence.settings.step;
   if (end !== undefined && last >= end.counter) target.sequence.listEnds.delete(`${target.period}/${target.scopeKey}`);
   books.sequences.set(command.prefix, target.sequence);
+  noteTakeover(books, target, books.skips.length === 0);
   const hole = holeBeside(target, command);
   const reached = target.series?.current ?? -1;
   const { series, holdings } = enterNumbers(books, call, target, { state: "issued", expiresAt: 0 });

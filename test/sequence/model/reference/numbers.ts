@@ -22,6 +22,7 @@ import {
 import { type Days, daysBetween, daysOfPeriod, includes, isDate } from "./calendar.js";
 import { carriedTo, doubtfulCounter, insistNotSkipped, noteIssued, resetNotes } from "./carried.js";
 import { endReuse, forgetExpired, latestDate, latestKeptDate, noteDraw, orderFloor } from "./date-order.js";
+import { isBeforeTakeover } from "./earlier-periods.js";
 import {
   lacksCentury,
   lacksScope,
@@ -140,6 +141,7 @@ export function drawReasons(books: Books, command: Pick<Draw, "provenance">, tar
     "VALIDATION_ERROR: a site, partition or type is missing": lacksScope(settings, wanted.scope),
     "VALIDATION_ERROR: the format can't show its year": lacksCentury(settings, date),
     "VALIDATION_ERROR: its date is too far back": isBackdated(books, sequence, date),
+    "CONFLICT: a previous system may have used its period": isBeforeTakeover(target),
     "CONFLICT: it is dated before the last number": settings.chronological && date < latestDate(books, series),
     "EXHAUSTED: the maximum is reached": fresh.some((counter) => counter > settings.maximum),
     "EXHAUSTED: its range has too few numbers": rangeOf(settings, first) !== rangeOf(settings, counters.at(-1)),

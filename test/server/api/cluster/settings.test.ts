@@ -1,6 +1,7 @@
 import t, { type Test } from "tap";
 import { DAY_MS } from "../../../../src/lib/time.js";
-import { changeSettings, NumberingWorld, seed } from "../../../sequence/world.js";
+import { levelOf } from "../../../../src/sequence/command.js";
+import { changeSettings, draw as drawing, NumberingWorld, seed } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
@@ -56,7 +57,10 @@ t.test("an invalid change names its field", async (t) => {
     [{ auto_create: "false" }, "auto_create"],
     [{ idempotency_keys_max: 0 }, "idempotency_keys_max"],
     [{ idempotency_keys_max: 1_000_000_001 }, "idempotency_keys_max"],
-    [{ time_zone: "UTC" }, "time_zone"],
+    [{ time_zone: "" }, "time_zone"],
+    [{ time_zone: "BST" }, "time_zone"],
+    [{ time_zone: "Europe/Atlantis" }, "time_zone"],
+    [{ idempotency_retention_hours: 1 }, "idempotency_retention_hours"],
     [{ auto_create: false, reason: "" }, "reason"],
   ] as const) {
     t.match(await change(settings), { status: 400, body: { errors: [{ field }] } }, field);
@@ -76,3 +80,31 @@ t.test(
     t.match(await draw("INV"), { status: 404 });
   },
 );
+
+t.test("a cluster's new time zone applies to new sequences only, and has a record", async (t) => {
+  const { world, change, draw, records } = await start(t);
+  world.time = Date.UTC(2026, 11, 31, 20);
+  await draw("OLD");
+  t.match(await change({ time_zone: "asia/tokyo" }), {
+    status: 200,
+    body: { time_zone: "Asia/Tokyo", auto_create: true, message: /Existing ones keep theirs/ },
+  });
+  await change({ idempotency_keys_max: 9 });
+  await world.restart();
+  t.match(world.drawn(drawing("NEW")), { date: { year: 2027 }, definition: { hasChosenZone: true } });
+  t.match(world.configured("DEFINED", {}).definition, { timeZone: "Asia/Tokyo" });
+  t.match(world.drawn(drawing("OLD")), { date: { year: 2026 } });
+  t.match(world.configured("OLD", { description: "changed" }).definition, { timeZone: "UTC" });
+  t.match(await records(), [{ change: { previous_time_zone: "UTC", time_zone: "Asia/Tokyo" } }, {}]);
+});
+
+t.test("a cluster's time zone can't be changed below level 18", async (t) => {
+  const command = changeSettings({ zone: { timeZone: "Asia/Tokyo", zoneTransitions: [] } });
+  t.equal(levelOf(command), 18);
+  const world = new NumberingWorld();
+  world.level = 17;
+  const { change } = await start(t, world);
+  t.match(await change({ auto_create: false }), { status: 200 });
+  world.apply(command);
+  t.equal(world.configured("NEW", {}).definition.timeZone, "UTC");
+});

@@ -73,7 +73,10 @@ const HEADERS: readonly (readonly [string, string])[] = [
   ["checkpoints", "prefix,record,time,link,public_key"],
   ["reset CSV 20000 --reason skip", "success,message,old_value,new_value,reset_id,next_full_number"],
   ["config delete NEW --force --reason typo", "message,version,issued"],
-  ["change-settings --auto-create --reason trial", "message,auto_create,idempotency_keys_max"],
+  [
+    "change-settings --auto-create --time-zone UTC --reason trial",
+    "message,auto_create,idempotency_keys_max,time_zone",
+  ],
   ["clock set-back --reason fast", "message,previous_time,time"],
   ["end-skipping --reason done", "message,was_skipping"],
   [
