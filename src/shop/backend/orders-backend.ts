@@ -15,6 +15,7 @@ import type {
 } from "../api/orders/backend.js";
 import { INVENTORY_MACHINE_ID } from "../domain/inventory/machine/inventory-machine.js";
 import type { Outcome as StockOutcome } from "../domain/inventory/outcome.js";
+import { rulesAt } from "../domain/levels.js";
 import { pricedCart } from "../domain/orders/cart.js";
 import { noCreditNote, uncreditedLines } from "../domain/orders/credits.js";
 import type { AuditTrail } from "../domain/orders/machine/audit-trail.js";
@@ -175,8 +176,8 @@ export class OrdersBackend implements OrdersPort {
     if (queries.orderWithReference(created.reference) !== undefined) {
       return { ...created, ...nothing, cart: empty };
     }
-    const mismatch = await this.#currencyMismatch(asked);
-    if (mismatch !== undefined) return mismatch;
+    const currency = await this.#checkCurrency(asked);
+    if ("refusal" in currency) return currency;
     const wares = await this.#parts.findProducts(asked.lines);
     if ("refusal" in wares) return wares;
     const cart = pricedCart(asked, wares, request);
@@ -184,16 +185,20 @@ export class OrdersBackend implements OrdersPort {
     const { productId = "", quantity = 0 } = cart.lines[0] ?? {};
     const totalPrice = decimalOf(totalsOf(cart).total, cart.currency);
     const takesStock = cart.lines.some((line) => line.takesStock);
-    return { ...created, ...nothing, productId, quantity, totalPrice, takesStock, cart, seller };
+    return { ...created, ...nothing, ...currency, productId, quantity, totalPrice, takesStock, cart, seller };
   }
 
-  /** Rejects a cart that would take a price from stock in another currency than the stock's. */
-  async #currencyMismatch({ lines, currency }: NewCart["cart"]): Promise<Outcome | undefined> {
+  /**
+   * Rejects a cart that would take a price from stock in another currency than the stock's. If that isn't known yet,
+   * apply decides, because another first order may be on its way.
+   */
+  async #checkCurrency({ lines, currency }: NewCart["cart"]): Promise<Outcome | Pick<CreateOrder, "choosesCurrency">> {
     const unpriced = lines.findIndex(({ unitPrice }) => unitPrice === undefined);
-    if (unpriced === -1) return undefined;
-    const { queries, currency: configured } = this.#options;
+    if (unpriced === -1) return {};
+    const { queries, replica, currency: configured } = this.#options;
     const ofStock = configured || (await queries.firstCurrency());
-    if (ofStock === undefined || ofStock === currency) return undefined;
+    if (ofStock === undefined) return rulesAt(replica.level).choosesCurrencyOnce ? { choosesCurrency: true } : {};
+    if (ofStock === currency) return {};
     const source = configured ? "" : ", like the shop's first order with lines. If they aren't, set ORDERS_CURRENCY";
     const expected = `an amount in ${currency}, because inventory prices are in ${ofStock}${source}`;
     return refuses("invalid", `lines[${unpriced}].unit_price: expected ${expected}`).outcome;

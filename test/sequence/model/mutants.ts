@@ -19,6 +19,13 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "chronological ? orderFloor",
     "false ? orderFloor",
   ),
+  mutant(
+    "earlier-period",
+    "a draw opens a period before the first import",
+    "draws/allocate",
+    "unopened !== undefined",
+    "false",
+  ),
   mutant("order-twice", "a number's date is forgotten twice", "settlement/transitions", "!isForgotten &&", ""),
   unnoticed(
     mutant(

@@ -9,8 +9,10 @@ import { planChangeUser, planCreateUser, planDeleteUser, planRestoreUser } from 
 export type OrdersCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
 
 /** The lowest level that supports this command. */
-export function levelOf(_command: OrdersCommand): number {
-  return levelFor([]);
+export function levelOf({ body }: OrdersCommand): number {
+  return levelFor(
+    body.$case === "createOrder" && body.value.choosesCurrency !== undefined ? ["choosesCurrencyOnce"] : [],
+  );
 }
 
 /** The part of the context that comes from the log entry. */
@@ -50,5 +52,8 @@ export function applyCommand(state: OrdersState, command: OrdersCommand, entry: 
   if (command.body.$case === "skipIds") state.skipIds(command.body.value);
   if (outcome.user !== undefined) state.putUser(outcome.user);
   if (outcome.order !== undefined) state.putOrder(outcome.order);
+  const cart = command.body.$case === "createOrder" ? outcome.order?.cart : undefined;
+  if (entry.rules.choosesCurrencyOnce && cart !== undefined && state.currency() === undefined)
+    state.putCurrency(cart.currency);
   return outcome;
 }

@@ -13,6 +13,7 @@ export const MESSAGES = {
   orderOutdated: "order {id} has changed: the current version is {version}",
   orderChanged: "order {id} was changed by another request: try again",
   orderKeyTaken: "this idempotency key was already used for a different order ({id})",
+  orderOtherCurrency: "lines: expected a unit_price in {currency} on every line, because inventory prices are in {chosen}, like the shop's first order with lines. If they aren't, set ORDERS_CURRENCY",
   orderHoldNotExpired: "order {id} has no hold, or its hold hasn't expired yet",
   orderStillHeld: "order {id} is still holding stock: cancel it first",
   orderCancelled: "order {id} and its invoice {invoiceNumber} were cancelled: place a new order",

@@ -34,6 +34,10 @@ export function planCreateOrder(state: OrdersState, created: CreateOrder, contex
     if (!isRepeated(known, created)) return refuses("conflict", say("orderKeyTaken", { id: known.id }));
     return { verdict: "repeats", outcome: { refusal: "", detail: "", user: undefined, order: known } };
   }
+  const chosen = context.rules.choosesCurrencyOnce && created.choosesCurrency ? state.currency() : undefined;
+  if (chosen !== undefined && cart !== undefined && chosen !== cart.currency) {
+    return refuses("invalid", say("orderOtherCurrency", { currency: cart.currency, chosen }));
+  }
   let { customer } = created;
   // A "foreign" user is stored in an external user service, which apply can't ask.
   if (!created.foreignUser) {

@@ -22,6 +22,12 @@ export interface OrdersState {
   orderWithReference(reference: string): number | undefined;
   nextOrderId(): number;
   putOrder(order: Order): void;
+  /**
+   * The currency of the first order with lines since level 18. An older shop's first order may have another, so only
+   * compare it with an order that has `choosesCurrency`.
+   */
+  currency(): string | undefined;
+  putCurrency(currency: string): void;
   /** Makes the next ids higher than these. It never lowers them. */
   skipIds(through: HighestIds): void;
 }

@@ -1,5 +1,6 @@
 import t from "tap";
 import { findNumber } from "../../../../src/sequence/public/queries.js";
+import { LoneReplica } from "../inventory/stock-edge.js";
 import { CART, openShop, SINGLE, serveShop } from "../whole-shop.js";
 
 const HTML = { accept: "text/html" };
@@ -32,6 +33,32 @@ t.test("without a configured currency, inventory prices are in that of the first
   await configured.place({ ...CART, currency: "USD" });
   await configured.place({ ...CART, idempotency_key: "cart-1" });
 });
+
+t.test(
+  "from level 18, two simultaneous first orders can't take inventory prices in different currencies",
+  async (t) => {
+    for (const [level, currencies, statuses] of [
+      [17, ["EUR", "USD"], [201, 201]],
+      [18, ["EUR", "USD"], [201, 400]],
+      [18, ["EUR", "EUR"], [201, 201]],
+    ] as const) {
+      const { orders, replica } = await openShop(t, { replica: new LoneReplica(level) });
+      // Hold back both orders until each has found that the shop has no currency yet.
+      const propose = replica.propose.bind(replica);
+      const waiting: (() => void)[] = [];
+      replica.propose = (...call) => {
+        waiting.push(() => propose(...call));
+        if (waiting.length === 2) for (const go of waiting) go();
+      };
+      const responses = await Promise.all(
+        currencies.map((currency) => orders("POST", "/api/v1/orders", { ...CART, currency })),
+      );
+      t.same(responses.map(({ status }) => status).sort(), statuses, `${currencies.join(" and ")} at level ${level}`);
+      for (const { body } of responses.filter(({ status }) => status === 400))
+        t.match(body, { error: { message: /unit_price.*inventory prices are in .*ORDERS_CURRENCY/ } });
+    }
+  },
+);
 
 t.test(
   "invoices and credit notes are dated in their sequence's time zone, even after the sequence is deleted",

@@ -93,7 +93,11 @@ export interface CreateOrder {
     | string
     | undefined;
   /** How long its pieces are held; the number is drawn on confirmation. Absent: the order is invoiced immediately. */
-  holdMs?: number | undefined;
+  holdMs?:
+    | number
+    | undefined;
+  /** Level 18: the cart takes prices from stock in its own currency, because the sender knew no order with lines. */
+  choosesCurrency?: boolean | undefined;
 }
 
 export interface Cart {
@@ -303,6 +307,11 @@ export interface Hold {
   until: number;
   /** The same instant in steady time, which never goes backwards. */
   freeAt: number;
+}
+
+/** Level 18: the currency of the first order with lines since that level. */
+export interface StoredCurrency {
+  currency: string;
 }
 
 /** The highest ids that were used or skipped; 0 if there are none. */
@@ -818,6 +827,7 @@ function createBaseCreateOrder(): CreateOrder {
     customer: undefined,
     seller: undefined,
     holdMs: undefined,
+    choosesCurrency: undefined,
   };
 }
 
@@ -861,6 +871,9 @@ export const CreateOrder: MessageFns<CreateOrder> = {
     }
     if (message.holdMs !== undefined) {
       writer.uint32(104).int64(message.holdMs);
+    }
+    if (message.choosesCurrency !== undefined) {
+      writer.uint32(112).bool(message.choosesCurrency);
     }
     return writer;
   },
@@ -980,6 +993,14 @@ export const CreateOrder: MessageFns<CreateOrder> = {
             }
 
             message.holdMs = longToNumber(reader.int64());
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.choosesCurrency = reader.bool();
             continue;
           }
         }
@@ -2667,6 +2688,52 @@ export const Hold: MessageFns<Hold> = {
             }
 
             message.freeAt = longToNumber(reader.int64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredCurrency(): StoredCurrency {
+  return { currency: "" };
+}
+
+export const StoredCurrency: MessageFns<StoredCurrency> = {
+  encode(message: StoredCurrency, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.currency !== "") {
+      writer.uint32(10).string(message.currency);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredCurrency {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredCurrency();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.currency = reader.string();
             continue;
           }
         }

@@ -8,6 +8,7 @@ import { indexKey, type RowRange } from "../../../../raft/machine.js";
  * | key | row |
  * |---|---|
  * | m3/counts | StoredCounts |
+ * | m3/currency | StoredCurrency |
  * | m3/u/id | User |
  * | m3/o/id | Order |
  * | m3/e/hash of an e-mail address | StoredPlace of its user |
@@ -15,6 +16,7 @@ import { indexKey, type RowRange } from "../../../../raft/machine.js";
  * | m3/h/time/id | StoredPlace of an order whose pieces are held until then |
  */
 export const COUNTS_KEY = "m3/counts";
+export const CURRENCY_KEY = "m3/currency";
 
 export function userKey(id: number): string {
   return `m3/u/${indexKey(id)}`;

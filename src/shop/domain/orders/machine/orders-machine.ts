@@ -3,6 +3,7 @@ import {
   Order,
   Outcome,
   StoredCounts,
+  StoredCurrency,
   StoredPlace,
   User,
 } from "../../../../generated/folio/orders/v1/orders.js";
@@ -22,7 +23,7 @@ import { applyCommand, decideCommand, type OrdersCommand } from "../command.js";
 import { MESSAGES } from "../messages.js";
 import { type Decision, readable, refuses } from "../outcome.js";
 import type { HighestIds, OrdersState } from "../state.js";
-import { COUNTS_KEY, emailKey, holdKey, orderKey, referenceKey, userKey } from "./keys.js";
+import { COUNTS_KEY, CURRENCY_KEY, emailKey, holdKey, orderKey, referenceKey, userKey } from "./keys.js";
 
 /** Tags commands for users and orders in the log. It must never change. */
 export const ORDERS_MACHINE_ID = 3;
@@ -197,6 +198,14 @@ class OrdersTables implements OrdersState {
     this.#indexHold(order);
     this.#orders.put(orderKey(order.id), order);
     this.observer?.order(order);
+  }
+
+  currency(): string | undefined {
+    return decoded(this.#state.get(CURRENCY_KEY), StoredCurrency)?.currency;
+  }
+
+  putCurrency(currency: string): void {
+    this.#state.put(CURRENCY_KEY, StoredCurrency.encode({ currency }).finish());
   }
 
   /** Keeps the index of held orders by expiry time up to date. A held order reserves stock until it is confirmed. */
