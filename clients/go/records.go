@@ -249,7 +249,7 @@ type SequenceStatus struct {
 	Prefix string
 	// Before the first draw: start - step, which may be below 0.
 	CurrentCounter int64
-	// Absent once the maximum is reached, since 0 is a valid counter.
+	// Absent once the maximum is reached, since 0 is a valid counter, and while the sequence is paused.
 	NextCounter *int64
 	// Empty if a draw for today would be refused.
 	NextFullNumber string

@@ -181,7 +181,7 @@ export interface SequenceStatus {
   readonly prefix: string;
   /** Before the first draw: start - step, which may be below 0. */
   readonly currentCounter: number;
-  /** Absent once the maximum is reached, since 0 is a valid counter. */
+  /** Absent once the maximum is reached, since 0 is a valid counter, and while the sequence is paused. */
   readonly nextCounter: number | undefined;
   /** Empty if a draw for today would be refused. */
   readonly nextFullNumber: string | undefined;

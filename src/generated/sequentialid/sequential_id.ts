@@ -564,7 +564,7 @@ export interface GetStatusResponse {
   config:
     | ConfigInfo
     | undefined;
-  /** Absent once the maximum is reached, since 0 is a valid counter. */
+  /** Absent once the maximum is reached, since 0 is a valid counter, and while the sequence is paused. */
   nextCounter?:
     | bigint
     | undefined;

@@ -18,11 +18,12 @@ function january(change: DefinitionChange = {}): NumberingWorld {
 /** Starts the pause that follows a restore. */
 function pause(world: NumberingWorld): void {
   const skip = { since: world.index + 1, distance: 100, lost: [] };
-  world.apply({ kind: "noteRestore", provenance: NOBODY, predecessors: [], skip, reason: "disaster" });
+  world.apply({ kind: "pauseSequence", provenance: NOBODY, prefix: "RE", counters: [] });
+  world.apply({ kind: "noteRestore", provenance: NOBODY, predecessors: [], skip, pauses: true, reason: "disaster" });
 }
 
 function resume(world: NumberingWorld): void {
-  world.apply({ kind: "endSkipping", provenance: NOBODY, reason: "imported" });
+  world.apply({ kind: "resumeSequence", provenance: NOBODY, prefix: "RE", isComplete: true, reason: "imported" });
 }
 
 t.test("after a first import or reset in 2027, nothing draws for 2026 until that counter is opened", async (t) => {

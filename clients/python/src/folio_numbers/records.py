@@ -256,7 +256,7 @@ class SequenceStatus:
     prefix: str
     #: Before the first draw: start - step, which may be below 0.
     current_counter: int
-    #: Absent once the maximum is reached, since 0 is a valid counter.
+    #: Absent once the maximum is reached, since 0 is a valid counter, and while the sequence is paused.
     next_counter: Optional[int]
     #: Empty if a draw for today would be refused.
     next_full_number: Optional[str]

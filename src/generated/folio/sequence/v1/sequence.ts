@@ -483,6 +483,13 @@ export interface ChangeSettings {
   autoCreate?: boolean | undefined;
   idempotencyKeysMax?: number | undefined;
   reason: string;
+  /** Level 18: the time zone of new sequences. */
+  zone: DefaultZone | undefined;
+}
+
+export interface DefaultZone {
+  timeZone: string;
+  zoneTransitions: ZoneTransition[];
 }
 
 /** A command's result, as the journal stores it. */
@@ -519,6 +526,8 @@ export interface Result {
 export interface SettingsChanged {
   previousAutoCreate: boolean;
   previousIdempotencyKeysMax: number;
+  /** Level 18: present if the command set the time zone; empty if none had been chosen. */
+  previousTimeZone?: string | undefined;
 }
 
 export interface Range {
@@ -891,6 +900,8 @@ export interface StoredLedger {
     | undefined;
   /** Level 18: the entry that last resumed the sequence with complete lists. */
   completeIndex: number;
+  /** Level 18: a draw opens no counter in a period that ends before this day. Days since 1970-01-01. */
+  takeoverDay?: number | undefined;
 }
 
 export interface LastUse {
@@ -1216,7 +1227,11 @@ export interface StoredSettings {
   zoneTransitions: ZoneTransition[];
   /** Level 13: when ChangeSettings last set each value, ms since the epoch. */
   autoCreateChangedAt?: number | undefined;
-  idempotencyKeysMaxChangedAt?: number | undefined;
+  idempotencyKeysMaxChangedAt?:
+    | number
+    | undefined;
+  /** Level 18: the same for the time zone. */
+  timeZoneChangedAt?: number | undefined;
 }
 
 /** All clients that have API keys, with their keys. */
@@ -5307,7 +5322,7 @@ export const KeyLimits: MessageFns<KeyLimits> = {
 };
 
 function createBaseChangeSettings(): ChangeSettings {
-  return { autoCreate: undefined, idempotencyKeysMax: undefined, reason: "" };
+  return { autoCreate: undefined, idempotencyKeysMax: undefined, reason: "", zone: undefined };
 }
 
 export const ChangeSettings: MessageFns<ChangeSettings> = {
@@ -5320,6 +5335,9 @@ export const ChangeSettings: MessageFns<ChangeSettings> = {
     }
     if (message.reason !== "") {
       writer.uint32(26).string(message.reason);
+    }
+    if (message.zone !== undefined) {
+      DefaultZone.encode(message.zone, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -5359,6 +5377,71 @@ export const ChangeSettings: MessageFns<ChangeSettings> = {
             }
 
             message.reason = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.zone = DefaultZone.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDefaultZone(): DefaultZone {
+  return { timeZone: "", zoneTransitions: [] };
+}
+
+export const DefaultZone: MessageFns<DefaultZone> = {
+  encode(message: DefaultZone, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.timeZone !== "") {
+      writer.uint32(10).string(message.timeZone);
+    }
+    for (const v of message.zoneTransitions) {
+      ZoneTransition.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DefaultZone {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDefaultZone();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.timeZone = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.zoneTransitions.push(ZoneTransition.decode(reader, reader.uint32()));
             continue;
           }
         }
@@ -5687,7 +5770,7 @@ export const Result: MessageFns<Result> = {
 };
 
 function createBaseSettingsChanged(): SettingsChanged {
-  return { previousAutoCreate: false, previousIdempotencyKeysMax: 0 };
+  return { previousAutoCreate: false, previousIdempotencyKeysMax: 0, previousTimeZone: undefined };
 }
 
 export const SettingsChanged: MessageFns<SettingsChanged> = {
@@ -5697,6 +5780,9 @@ export const SettingsChanged: MessageFns<SettingsChanged> = {
     }
     if (message.previousIdempotencyKeysMax !== 0) {
       writer.uint32(16).uint64(message.previousIdempotencyKeysMax);
+    }
+    if (message.previousTimeZone !== undefined) {
+      writer.uint32(26).string(message.previousTimeZone);
     }
     return writer;
   },
@@ -5728,6 +5814,14 @@ export const SettingsChanged: MessageFns<SettingsChanged> = {
             }
 
             message.previousIdempotencyKeysMax = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.previousTimeZone = reader.string();
             continue;
           }
         }
@@ -8502,6 +8596,7 @@ function createBaseStoredLedger(): StoredLedger {
     unskipped: undefined,
     atRestore: undefined,
     completeIndex: 0,
+    takeoverDay: undefined,
   };
 }
 
@@ -8563,6 +8658,9 @@ export const StoredLedger: MessageFns<StoredLedger> = {
     }
     if (message.completeIndex !== 0) {
       writer.uint32(208).uint64(message.completeIndex);
+    }
+    if (message.takeoverDay !== undefined) {
+      writer.uint32(240).sint32(message.takeoverDay);
     }
     return writer;
   },
@@ -8730,6 +8828,14 @@ export const StoredLedger: MessageFns<StoredLedger> = {
             }
 
             message.completeIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 30: {
+            if (tag !== 240) {
+              break;
+            }
+
+            message.takeoverDay = reader.sint32();
             continue;
           }
         }
@@ -11307,6 +11413,7 @@ function createBaseStoredSettings(): StoredSettings {
     zoneTransitions: [],
     autoCreateChangedAt: undefined,
     idempotencyKeysMaxChangedAt: undefined,
+    timeZoneChangedAt: undefined,
   };
 }
 
@@ -11332,6 +11439,9 @@ export const StoredSettings: MessageFns<StoredSettings> = {
     }
     if (message.idempotencyKeysMaxChangedAt !== undefined) {
       writer.uint32(248).uint64(message.idempotencyKeysMaxChangedAt);
+    }
+    if (message.timeZoneChangedAt !== undefined) {
+      writer.uint32(256).uint64(message.timeZoneChangedAt);
     }
     return writer;
   },
@@ -11403,6 +11513,14 @@ export const StoredSettings: MessageFns<StoredSettings> = {
             }
 
             message.idempotencyKeysMaxChangedAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 32: {
+            if (tag !== 256) {
+              break;
+            }
+
+            message.timeZoneChangedAt = longToNumber(reader.uint64());
             continue;
           }
         }
