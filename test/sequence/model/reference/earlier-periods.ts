@@ -1,7 +1,14 @@
 /** A sequence that began with an import or reset opens no counter in an earlier period (docs/taking-over.md). */
 
-import type { Books, Sequence } from "./books.js";
-import type { Target } from "./numbers.js";
+import type { Books, Sequence, Series } from "./books.js";
+import type { Days } from "./calendar.js";
+
+/** The series that a call is for. */
+interface Target extends Pick<Series, "sequence" | "period" | "scopeKey"> {
+  readonly date: string;
+  readonly days: Days;
+  readonly series: Series | undefined;
+}
 
 const GUARD_LEVEL = 18;
 
