@@ -11,7 +11,7 @@ export const DRAWS_PAUSED =
 
 /** Under these conditions, the lists have every number that anyone has seen. Folio can't check them. */
 export const COMPLETE_CONDITIONS = [
-  "Every number is saved in a database before anyone sees it. That rules out offline tills, numbers drawn in advance, and reservations.",
+  "Every number is saved in a database before anyone sees it. That rules out offline tills, numbers drawn in advance, reservations and the shop.",
   "A trigger keeps a saved number from being erased.",
   "All of those databases survived the disaster with their last commits, and each list was exported after the old cluster had stopped.",
 ];

@@ -107,8 +107,8 @@ export const RESUME_SEQUENCE = defineEndpoint({
     prefix: prefixField,
     complete: Type.Boolean({
       description:
-        "true: you vouch that every number that anyone has seen is imported, so the sequence skips nothing. " +
-        "false: each of its counters skips the safety distance at its next draw",
+        "Whether you vouch that every number that anyone has seen is imported, so that the sequence skips nothing. " +
+        "Otherwise each of its counters skips the safety distance at its next draw",
     }),
     reason: reasonField,
     ...authorProperties,

@@ -41,6 +41,7 @@ t.test("status is linearizable by default, and names the node that served it", a
     queue_healthy: true,
     database_healthy: true,
     last_audit_counter: 41,
+    paused: false,
   });
   await call(app, { url: "/api/v1/status/SG?consistency=local" });
   t.match(backend.queries, [

@@ -39,7 +39,7 @@ const HEADERS: readonly (readonly [string, string])[] = [
   ["confirm CSV CSV-3", SETTLED],
   [
     "status CSV",
-    "prefix,current_counter,next_counter,next_full_number,period,total_generated,released,reserved,remaining,is_active,last_generated,version,cluster_healthy,served_by,leader_id,applied_index,lag,redis_healthy,queue_healthy,database_healthy,last_audit_counter,refusal,refusal_code",
+    "prefix,current_counter,next_counter,next_full_number,period,total_generated,released,reserved,remaining,is_active,last_generated,version,cluster_healthy,served_by,leader_id,applied_index,lag,redis_healthy,queue_healthy,database_healthy,last_audit_counter,refusal,refusal_code,paused",
   ],
   [
     "find CSV-1",
