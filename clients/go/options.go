@@ -252,10 +252,31 @@ type ExplainOptions struct {
 	ClientID      string
 	CorrelationID string
 	GeneratedBy   string
-	// Instead of document_ref: the number that it concerns.
+	// Instead of document_ref: the number that it concerns. If it was skipped, the explanation becomes the gap's reason.
 	FullNumber string
 	// With full_number: the draw that is meant, if the number was drawn more than once; the latest if empty.
 	MessageID string
+	// With full_number: the end of a range of skipped numbers.
+	LastFullNumber string
+}
+
+// ExplainGapOptions are all optional but Reason and FirstCounter. See Ptr.
+type ExplainGapOptions struct {
+	// Why the numbers are missing.
+	Reason string
+	// The counter of the first skipped number.
+	FirstCounter *int64
+	// The counter of the last one; defaults to first_counter.
+	LastCounter *int64
+	// The series' period; empty if it has none.
+	Period string
+	// The series' scope key, such as site=SG.
+	ScopeKey string
+	// How many times the counter had been restarted; defaults to the current value.
+	Epoch         *int64
+	ClientID      string
+	CorrelationID string
+	GeneratedBy   string
 }
 
 // CorrectDateOptions are all optional but Reason. See Ptr.

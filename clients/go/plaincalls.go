@@ -181,6 +181,12 @@ func (c *Client) Explain(ctx context.Context, prefix string, options ExplainOpti
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.Explain, explainedRecordsOf)
 }
 
+// ExplainGap gives skipped numbers a new reason. They are named by their counters, as in the list of gaps.
+func (c *Client) ExplainGap(ctx context.Context, prefix string, options ExplainGapOptions) (ExplainedRecords, error) {
+	request := explainGapRequest(prefix, options)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.ExplainGap, explainedRecordsOf)
+}
+
 // CorrectDate corrects a document's date, in an open period and within its number's series (operators). Repeating it
 // changes nothing.
 func (c *Client) CorrectDate(ctx context.Context, prefix string, documentDate string, options CorrectDateOptions) (CorrectedDate, error) {

@@ -322,14 +322,30 @@ func closePeriodRequest(prefix string, period string, options ClosingOptions) *s
 
 func explainRequest(prefix string, options ExplainOptions) *sequentialid.ExplainRequest {
 	return &sequentialid.ExplainRequest{
+		Prefix:         prefix,
+		Reason:         options.Reason,
+		DocumentRef:    options.DocumentRef,
+		ClientId:       options.ClientID,
+		CorrelationId:  options.CorrelationID,
+		GeneratedBy:    options.GeneratedBy,
+		FullNumber:     options.FullNumber,
+		MessageId:      options.MessageID,
+		LastFullNumber: options.LastFullNumber,
+	}
+}
+
+func explainGapRequest(prefix string, options ExplainGapOptions) *sequentialid.ExplainGapRequest {
+	return &sequentialid.ExplainGapRequest{
 		Prefix:        prefix,
 		Reason:        options.Reason,
-		DocumentRef:   options.DocumentRef,
+		FirstCounter:  options.FirstCounter,
+		LastCounter:   options.LastCounter,
+		Period:        options.Period,
+		ScopeKey:      options.ScopeKey,
+		Epoch:         options.Epoch,
 		ClientId:      options.ClientID,
 		CorrelationId: options.CorrelationID,
 		GeneratedBy:   options.GeneratedBy,
-		FullNumber:    options.FullNumber,
-		MessageId:     options.MessageID,
 	}
 }
 

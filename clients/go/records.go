@@ -387,7 +387,7 @@ type Gap struct {
 	// RFC 3339, UTC; absent if unknown.
 	Since  *string
 	Reason string
-	// The record that caused the gap.
+	// The record that caused the gap, or its newest explanation.
 	MessageID   string
 	Principal   string
 	ClientID    string
@@ -691,7 +691,7 @@ func closedPeriodOf(message *sequentialid.ClosePeriodResponse) ClosedPeriod {
 	}
 }
 
-// ExplainedRecords is what Explain answers.
+// ExplainedRecords is what Explain, ExplainGap answer.
 type ExplainedRecords struct {
 	// The id of the new record.
 	MessageID string

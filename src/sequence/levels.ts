@@ -12,6 +12,10 @@ const SINCE = {
   guardsEarlierPeriods: 18,
   /** ChangeSettings can set the time zone of new sequences. */
   changesDefaultZone: 18,
+  /** Skipped numbers can be explained. */
+  explainsGaps: 18,
+  /** A reset that goes back over part of a gap leaves the rest with its reason. */
+  keepsGapReasons: 18,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -59,6 +59,7 @@ function familyOf(seed: number) {
   if (seed % 32 === 7) return "redone";
   if (seed % 64 === 23) return "billing";
   if (seed % 64 === 55) return "sites";
+  if (seed % 32 === 15) return "gaps";
   if (seed % 16 === 10) return "rare";
   return seed % 16 === 2 ? "settings" : "general";
 }

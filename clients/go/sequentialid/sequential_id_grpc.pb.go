@@ -82,6 +82,8 @@ type SequentialIDServiceClient interface {
 	ListClosings(ctx context.Context, in *ListClosingsRequest, opts ...grpc.CallOption) (*ListClosingsResponse, error)
 	// Adds an explanation to the records of a sequence, or of one of its documents or numbers.
 	Explain(ctx context.Context, in *ExplainRequest, opts ...grpc.CallOption) (*ExplainResponse, error)
+	// Gives skipped numbers a new reason. They are named by their counters, as in the list of gaps.
+	ExplainGap(ctx context.Context, in *ExplainGapRequest, opts ...grpc.CallOption) (*ExplainResponse, error)
 	// Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing.
 	CorrectDate(ctx context.Context, in *CorrectDateRequest, opts ...grpc.CallOption) (*CorrectDateResponse, error)
 	// Imports numbers that another system issued (operators). Each series continues after them. Repeating it changes
@@ -396,6 +398,15 @@ func (c *sequentialIDServiceClient) Explain(ctx context.Context, in *ExplainRequ
 	return out, nil
 }
 
+func (c *sequentialIDServiceClient) ExplainGap(ctx context.Context, in *ExplainGapRequest, opts ...grpc.CallOption) (*ExplainResponse, error) {
+	out := new(ExplainResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/ExplainGap", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *sequentialIDServiceClient) CorrectDate(ctx context.Context, in *CorrectDateRequest, opts ...grpc.CallOption) (*CorrectDateResponse, error) {
 	out := new(CorrectDateResponse)
 	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/CorrectDate", in, out, opts...)
@@ -583,6 +594,8 @@ type SequentialIDServiceServer interface {
 	ListClosings(context.Context, *ListClosingsRequest) (*ListClosingsResponse, error)
 	// Adds an explanation to the records of a sequence, or of one of its documents or numbers.
 	Explain(context.Context, *ExplainRequest) (*ExplainResponse, error)
+	// Gives skipped numbers a new reason. They are named by their counters, as in the list of gaps.
+	ExplainGap(context.Context, *ExplainGapRequest) (*ExplainResponse, error)
 	// Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing.
 	CorrectDate(context.Context, *CorrectDateRequest) (*CorrectDateResponse, error)
 	// Imports numbers that another system issued (operators). Each series continues after them. Repeating it changes
@@ -697,6 +710,9 @@ func (UnimplementedSequentialIDServiceServer) ListClosings(context.Context, *Lis
 }
 func (UnimplementedSequentialIDServiceServer) Explain(context.Context, *ExplainRequest) (*ExplainResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Explain not implemented")
+}
+func (UnimplementedSequentialIDServiceServer) ExplainGap(context.Context, *ExplainGapRequest) (*ExplainResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ExplainGap not implemented")
 }
 func (UnimplementedSequentialIDServiceServer) CorrectDate(context.Context, *CorrectDateRequest) (*CorrectDateResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method CorrectDate not implemented")
@@ -1265,6 +1281,24 @@ func _SequentialIDService_Explain_Handler(srv interface{}, ctx context.Context, 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SequentialIDService_ExplainGap_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ExplainGapRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).ExplainGap(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/ExplainGap",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).ExplainGap(ctx, req.(*ExplainGapRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _SequentialIDService_CorrectDate_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(CorrectDateRequest)
 	if err := dec(in); err != nil {
@@ -1530,6 +1564,10 @@ var _SequentialIDService_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Explain",
 			Handler:    _SequentialIDService_Explain_Handler,
+		},
+		{
+			MethodName: "ExplainGap",
+			Handler:    _SequentialIDService_ExplainGap_Handler,
 		},
 		{
 			MethodName: "CorrectDate",

@@ -19,6 +19,7 @@ import {
   type DeleteOptions,
   type DrawOptions,
   type EndSkippingOptions,
+  type ExplainGapOptions,
   type ExplainOptions,
   type GapOptions,
   type GiveUpImportOptions,
@@ -304,6 +305,13 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     prefix = checkText(prefix);
     options = checkObject(options, shapes.ExplainOptions);
     return runPlain(this.caller, "explain", { ...options, prefix: prefix }, onceCall(options));
+  }
+
+  /** Gives skipped numbers a new reason. They are named by their counters, as in the list of gaps. */
+  async explainGap(prefix: string, options: ExplainGapOptions): Promise<ExplainedRecords> {
+    prefix = checkText(prefix);
+    options = checkObject(options, shapes.ExplainGapOptions);
+    return runPlain(this.caller, "explainGap", { ...options, prefix: prefix, firstCounter: optionalInt64(options.firstCounter, "first_counter"), lastCounter: optionalInt64(options.lastCounter, "last_counter"), epoch: optionalInt64(options.epoch, "epoch") }, onceCall(options));
   }
 
   /** Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing. */

@@ -263,10 +263,30 @@ export interface ExplainOptions extends CallOptions {
   readonly clientId?: string;
   readonly correlationId?: string;
   readonly generatedBy?: string;
-  /** Instead of document_ref: the number that it concerns. */
+  /** Instead of document_ref: the number that it concerns. If it was skipped, the explanation becomes the gap's reason. */
   readonly fullNumber?: string;
   /** With full_number: the draw that is meant, if the number was drawn more than once; the latest if empty. */
   readonly messageId?: string;
+  /** With full_number: the end of a range of skipped numbers. */
+  readonly lastFullNumber?: string;
+}
+
+export interface ExplainGapOptions extends CallOptions {
+  /** Why the numbers are missing. */
+  readonly reason: string;
+  /** The counter of the first skipped number. */
+  readonly firstCounter: number;
+  /** The counter of the last one; defaults to first_counter. */
+  readonly lastCounter?: number;
+  /** The series' period; empty if it has none. */
+  readonly period?: string;
+  /** The series' scope key, such as site=SG. */
+  readonly scopeKey?: string;
+  /** How many times the counter had been restarted; defaults to the current value. */
+  readonly epoch?: number;
+  readonly clientId?: string;
+  readonly correlationId?: string;
+  readonly generatedBy?: string;
 }
 
 export interface CorrectDateOptions extends CallOptions {

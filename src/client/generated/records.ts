@@ -278,7 +278,7 @@ export interface Gap {
   /** RFC 3339, UTC; absent if unknown. */
   readonly since: string | undefined;
   readonly reason: string;
-  /** The record that caused the gap. */
+  /** The record that caused the gap, or its newest explanation. */
   readonly messageId: string;
   readonly principal: string;
   readonly clientId: string;

@@ -391,7 +391,7 @@ export interface Gap {
   /** RFC 3339, UTC; absent if unknown. */
   since?: string | undefined;
   reason: string;
-  /** The record that caused the gap. */
+  /** The record that caused the gap, or its newest explanation. */
   messageId: string;
   principal: string;
   clientId: string;
@@ -851,10 +851,35 @@ export interface ExplainRequest {
   clientId: string;
   correlationId: string;
   generatedBy: string;
-  /** Instead of document_ref: the number that it concerns. */
+  /** Instead of document_ref: the number that it concerns. If it was skipped, the explanation becomes the gap's reason. */
   fullNumber: string;
   /** With full_number: the draw that is meant, if the number was drawn more than once; the latest if empty. */
   messageId: string;
+  /** With full_number: the end of a range of skipped numbers. */
+  lastFullNumber: string;
+}
+
+export interface ExplainGapRequest {
+  prefix: string;
+  /** Why the numbers are missing. */
+  reason: string;
+  /** The counter of the first skipped number. */
+  firstCounter?:
+    | bigint
+    | undefined;
+  /** The counter of the last one; defaults to first_counter. */
+  lastCounter?:
+    | bigint
+    | undefined;
+  /** The series' period; empty if it has none. */
+  period: string;
+  /** The series' scope key, such as site=SG. */
+  scopeKey: string;
+  /** How many times the counter had been restarted; defaults to the current value. */
+  epoch?: bigint | undefined;
+  clientId: string;
+  correlationId: string;
+  generatedBy: string;
 }
 
 export interface ExplainResponse {
@@ -9121,6 +9146,7 @@ function createBaseExplainRequest(): ExplainRequest {
     generatedBy: "",
     fullNumber: "",
     messageId: "",
+    lastFullNumber: "",
   };
 }
 
@@ -9149,6 +9175,9 @@ export const ExplainRequest: MessageFns<ExplainRequest> = {
     }
     if (message.messageId !== "") {
       writer.uint32(66).string(message.messageId);
+    }
+    if (message.lastFullNumber !== "") {
+      writer.uint32(74).string(message.lastFullNumber);
     }
     return writer;
   },
@@ -9230,6 +9259,14 @@ export const ExplainRequest: MessageFns<ExplainRequest> = {
             message.messageId = reader.string();
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.lastFullNumber = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -9255,6 +9292,194 @@ export const ExplainRequest: MessageFns<ExplainRequest> = {
     message.generatedBy = object.generatedBy ?? "";
     message.fullNumber = object.fullNumber ?? "";
     message.messageId = object.messageId ?? "";
+    message.lastFullNumber = object.lastFullNumber ?? "";
+    return message;
+  },
+};
+
+function createBaseExplainGapRequest(): ExplainGapRequest {
+  return {
+    prefix: "",
+    reason: "",
+    firstCounter: undefined,
+    lastCounter: undefined,
+    period: "",
+    scopeKey: "",
+    epoch: undefined,
+    clientId: "",
+    correlationId: "",
+    generatedBy: "",
+  };
+}
+
+export const ExplainGapRequest: MessageFns<ExplainGapRequest> = {
+  encode(message: ExplainGapRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    if (message.firstCounter !== undefined) {
+      if (BigInt.asIntN(64, message.firstCounter) !== message.firstCounter) {
+        throw new globalThis.Error("value provided for field message.firstCounter of type int64 too large");
+      }
+      writer.uint32(24).int64(message.firstCounter);
+    }
+    if (message.lastCounter !== undefined) {
+      if (BigInt.asIntN(64, message.lastCounter) !== message.lastCounter) {
+        throw new globalThis.Error("value provided for field message.lastCounter of type int64 too large");
+      }
+      writer.uint32(32).int64(message.lastCounter);
+    }
+    if (message.period !== "") {
+      writer.uint32(42).string(message.period);
+    }
+    if (message.scopeKey !== "") {
+      writer.uint32(50).string(message.scopeKey);
+    }
+    if (message.epoch !== undefined) {
+      if (BigInt.asIntN(64, message.epoch) !== message.epoch) {
+        throw new globalThis.Error("value provided for field message.epoch of type int64 too large");
+      }
+      writer.uint32(56).int64(message.epoch);
+    }
+    if (message.clientId !== "") {
+      writer.uint32(66).string(message.clientId);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(74).string(message.correlationId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(82).string(message.generatedBy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ExplainGapRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseExplainGapRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.firstCounter = reader.int64() as bigint;
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.lastCounter = reader.int64() as bigint;
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.period = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.scopeKey = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.epoch = reader.int64() as bigint;
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ExplainGapRequest>): ExplainGapRequest {
+    return ExplainGapRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ExplainGapRequest>): ExplainGapRequest {
+    const message = createBaseExplainGapRequest();
+    message.prefix = object.prefix ?? "";
+    message.reason = object.reason ?? "";
+    message.firstCounter = (object.firstCounter !== undefined && object.firstCounter !== null)
+      ? BigInt(object.firstCounter)
+      : undefined;
+    message.lastCounter = (object.lastCounter !== undefined && object.lastCounter !== null)
+      ? BigInt(object.lastCounter)
+      : undefined;
+    message.period = object.period ?? "";
+    message.scopeKey = object.scopeKey ?? "";
+    message.epoch = (object.epoch !== undefined && object.epoch !== null) ? BigInt(object.epoch) : undefined;
+    message.clientId = object.clientId ?? "";
+    message.correlationId = object.correlationId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
     return message;
   },
 };
@@ -12859,6 +13084,16 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: ExplainResponse): Buffer => Buffer.from(ExplainResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ExplainResponse => ExplainResponse.decode(value),
   },
+  /** Gives skipped numbers a new reason. They are named by their counters, as in the list of gaps. */
+  explainGap: {
+    path: "/sequentialid.SequentialIDService/ExplainGap" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ExplainGapRequest): Buffer => Buffer.from(ExplainGapRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ExplainGapRequest => ExplainGapRequest.decode(value),
+    responseSerialize: (value: ExplainResponse): Buffer => Buffer.from(ExplainResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ExplainResponse => ExplainResponse.decode(value),
+  },
   /** Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing. */
   correctDate: {
     path: "/sequentialid.SequentialIDService/CorrectDate" as const,
@@ -13039,6 +13274,8 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   listClosings: handleUnaryCall<ListClosingsRequest, ListClosingsResponse>;
   /** Adds an explanation to the records of a sequence, or of one of its documents or numbers. */
   explain: handleUnaryCall<ExplainRequest, ExplainResponse>;
+  /** Gives skipped numbers a new reason. They are named by their counters, as in the list of gaps. */
+  explainGap: handleUnaryCall<ExplainGapRequest, ExplainResponse>;
   /** Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing. */
   correctDate: handleUnaryCall<CorrectDateRequest, CorrectDateResponse>;
   /**
@@ -13543,6 +13780,22 @@ export interface SequentialIDServiceClient extends Client {
   ): ClientUnaryCall;
   explain(
     request: ExplainRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ExplainResponse) => void,
+  ): ClientUnaryCall;
+  /** Gives skipped numbers a new reason. They are named by their counters, as in the list of gaps. */
+  explainGap(
+    request: ExplainGapRequest,
+    callback: (error: ServiceError | null, response: ExplainResponse) => void,
+  ): ClientUnaryCall;
+  explainGap(
+    request: ExplainGapRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ExplainResponse) => void,
+  ): ClientUnaryCall;
+  explainGap(
+    request: ExplainGapRequest,
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ExplainResponse) => void,

@@ -97,12 +97,12 @@ function applyOnce(state: SequenceState, reset: Reset, context: CommandContext):
   return done;
 }
 
-function toRecord({ scopeKey = "", version = 0, ...done }: ResetDone) {
-  return { ...done, scopeKey, version };
+function toRecord({ scopeKey = "", version = 0, undone, ...done }: ResetDone) {
+  return { ...done, scopeKey, version, undone };
 }
 
 function fromRecord(stored: ResetRecord, { prefix }: Reset): ResetDone {
-  const { documentDate, isNewSeries, resendOf, carriedValue, exactValue, ...record } = stored;
+  const { documentDate, isNewSeries, resendOf, carriedValue, exactValue, undone, ...record } = stored;
   return {
     kind: "reset",
     prefix,
@@ -112,6 +112,7 @@ function fromRecord(stored: ResetRecord, { prefix }: Reset): ResetDone {
     ...(resendOf !== undefined && { resendOf }),
     ...(carriedValue !== undefined && { carriedValue }),
     ...(exactValue !== undefined && { exactValue }),
+    ...(undone && { undone }),
   };
 }
 
@@ -267,6 +268,7 @@ function finishMove(
   const { prefix, period, scopeKey, epoch, current: newValue } = series;
   const { oldValue, skipped, carried } = plan;
   const { version, step } = sequence.definition;
+  const goesBack = context.rules.keepsGapReasons && !plan.newEpoch && newValue < oldValue;
   // Record the day under which period reports list the slots that the reset passed.
   const moved = dateReset(state, { sequence, series, days }, passedSlots(series, plan), context);
   return {
@@ -280,6 +282,7 @@ function finishMove(
     scopeKey,
     version,
     ...moved,
+    ...(goesBack && { undone: { first: newValue + 1, last: oldValue } }),
     ...(plan.isNewSeries && { isNewSeries: true }),
     ...carriedFields(oldValue, carried, step),
   };
@@ -392,7 +395,7 @@ function indexReset(
 ): void {
   // The epoch's first number needs its own row, even if this entry also drew from the previous epoch.
   if (newEpoch) series.lastIndex = 0;
-  else state.indexReset(series, context);
+  else state.indexInHole(series, (series.run?.last ?? -1) + 1, context);
   // Don't overwrite an existing slot row. It may belong to a reset from an older level, which has no other index row.
   if (skipped === undefined || state.fills.isSlotIndexed(series, skipped.first)) return;
   state.indexSlot(series, skipped.first, context.index, true);
@@ -418,6 +421,7 @@ const AUDIT_FIELDS = {
   reason: "text",
   force: "flag",
   skipped: "range",
+  undone: "range",
   notGranted: "ranges",
   documentDate: "text",
 } as const;
@@ -446,7 +450,7 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
   audit: {
     fields: AUDIT_FIELDS,
     detailsOf: (
-      { period, epoch, scopeKey, oldValue, newValue, skipped, documentDate, isNewSeries, version, resendOf },
+      { period, epoch, scopeKey, oldValue, newValue, skipped, undone, documentDate, isNewSeries, version, resendOf },
       { prefix, reason, force },
       _place,
       history,
@@ -463,6 +467,7 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
             // Reports read `force` as a warning that numbers may repeat.
             force: force && isNewSeries !== true,
             skipped,
+            undone,
             // The oldest resets have no version.
             notGranted: version === 0 ? undefined : notGrantedIn(skipped, history.definitionVersion(prefix, version)),
             documentDate,

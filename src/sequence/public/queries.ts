@@ -9,6 +9,7 @@ export * from "../machine/queries/dry-runs/dry-runs.js";
 export * from "../machine/queries/dry-runs/portal-check.js";
 export * from "../machine/queries/dry-runs/text-checks.js";
 export * from "../machine/queries/gaps/gap-scan.js";
+export * from "../machine/queries/gaps/gap-search.js";
 export * from "../machine/queries/gaps/validation.js";
 export * from "../machine/queries/numbers/documents.js";
 export * from "../machine/queries/numbers/future-date.js";

@@ -1,6 +1,6 @@
 import { propertiesOf } from "../../lib/properties.js";
 import type { Change } from "./period-records.js";
-import type { ExportedRecord } from "./records.js";
+import { type ExportedRecord, readRanges } from "./records.js";
 
 // The sentences by which a period's report describes audit records, such as resets and changes after a close.
 
@@ -16,6 +16,7 @@ export async function describeChange(
   const forDocument = document === undefined ? "" : ` for ${document}`;
   if (kind === "periodClosed") return describeClosing(record);
   if (kind === "deleted") return "sequence deleted: its numbers can be issued twice";
+  if (kind === "explained" && record["gap"] !== undefined) return describeGap(record);
   if (kind === "explained") return `explanation${number === undefined ? "" : ` of ${number}`}${forDocument}`;
   if (kind === "configured") return describeSettings(record);
   if (kind === "reset") return describeReset(record);
@@ -26,6 +27,13 @@ export async function describeChange(
   const verb = `${kind === "takenOver" ? "imported" : kind}${record["reused"] === undefined ? "" : " again"}`;
   const note = settlesOpen ? " (its reservation was open at the close)" : "";
   return `${first === last ? first : `${first} to ${last}`} ${verb}${forDocument}${note}`;
+}
+
+function describeGap(record: ExportedRecord): string {
+  const [{ first = 0, last = 0 } = {}] = readRanges(record, "gap");
+  const numbers = first === last ? `number ${first}` : `numbers ${first} to ${last}`;
+  const series = [record["scope_key"], record["period"]].filter(Boolean).join(", ");
+  return `explanation of the skipped ${numbers}${series === "" ? "" : ` of ${series}`}`;
 }
 
 function describeClosing({ period, mode, first_day: firstDay, hard_until: until }: ExportedRecord): string {

@@ -31,7 +31,11 @@ export function periodSeries({ numbers, skipped }: PeriodRecords, now: number): 
     all.set(id, { name, ranges });
   }
   for (const [id, { name, ranges }] of skipped) {
-    const gaps = ranges.map((range): PeriodRange => ({ ...range, state: "skipped" }));
+    const gaps = ranges.map(({ record, explanation, ...slots }): PeriodRange => {
+      // An explanation replaces the reason and its author, but not the time at which the numbers were skipped.
+      const cause = explanation === undefined ? record : { ...explanation, time: record?.["time"] };
+      return { ...slots, state: "skipped", cause };
+    });
     all.set(id, {
       name,
       ranges: [...(all.get(id)?.ranges ?? []), ...gaps].sort((a, b) => a.first - b.first),

@@ -3,14 +3,12 @@ import { indexFrom, replaceSlots, type SlotRange, sizeOf, within } from "../stat
 import type { RecordDays } from "./calendar.js";
 import { NumbersByDate } from "./numbers-by-date.js";
 import { type ExportedRecord, readDay, readRanges, type SeriesName, seriesId, seriesName } from "./records.js";
-import { EXPIRED_REASON, type SkippedPart, skippedParts } from "./skipped-parts.js";
+import { EXPIRED_REASON, type Explainable, explainSkipped, type SkippedPart, skippedParts } from "./skipped-parts.js";
 
 /** The maximum number of entries in each list of a report. Each costs a lookup. */
 export const LISTED_MAX = 5000;
 
-export interface SkippedRange extends SlotRange {
-  readonly cause: ExportedRecord;
-}
+type SkippedRange = Explainable<ExportedRecord>;
 
 export interface Change {
   readonly record: ExportedRecord;
@@ -94,7 +92,7 @@ export class PeriodRecords {
     const isNoteworthy =
       (kind === "dateCorrected" && numbers.length > 0) ||
       (kind === "reset" && changesGaps) ||
-      (kind === "explained" && this.#isExplained(record)) ||
+      (kind === "explained" && this.#readExplanation(record)) ||
       this.#mayRepeatNumbers(record);
     const affects = numbers.length > 0 || changesGaps || isClosing || isNoteworthy;
     if (this.closed !== undefined) {
@@ -126,8 +124,14 @@ export class PeriodRecords {
     else this.omitted++;
   }
 
-  /** An explanation belongs to the period of its document. Without one, it belongs to the period that is open when it is written. */
-  #isExplained(record: ExportedRecord): boolean {
+  /**
+   * An explanation belongs to the period of its document or gap. Without one, it belongs to the period that is open when
+   * it is written.
+   * @returns whether that is this period
+   */
+  #readExplanation(record: ExportedRecord): boolean {
+    const [gap] = readRanges(record, "gap");
+    if (gap !== undefined) return explainSkipped(this.skipped.get(seriesId(record))?.ranges ?? [], gap, record);
     const hasDocument = record["document_date"] !== undefined;
     return (hasDocument || this.closed === undefined) && this.#includes(this.#dates.documentDay(record));
   }
@@ -169,18 +173,21 @@ export class PeriodRecords {
     if (parts.length === 0 || !this.#includes(this.#dates.documentDay(record))) return changed;
     for (const { isExpired, ...slots } of parts) {
       const cause = isExpired ? { ...record, reason: EXPIRED_REASON } : record;
-      replaceSlots(ranges, slots, { ...slots, cause }, () => false);
+      replaceSlots(ranges, slots, { ...slots, record: cause }, () => false);
     }
     this.skipped.set(id, { name: seriesName(record), ranges });
     return true;
   }
 }
 
-/** Removes the numbers that a reset goes back over. What is left of a range keeps its day, and gets the reset's reason. */
+/**
+ * Removes the numbers that a reset goes back over. What is left of a range keeps its day and its reason. A reset below
+ * level 18, which has no field `undone`, replaces that reason with its own.
+ */
 function undoSkipped(ranges: SkippedRange[], newValue: number, reset: ExportedRecord): boolean {
   const [cut] = ranges.splice(indexFrom(ranges, newValue + 1));
   const rest = cut && within(cut, { first: cut.first, last: newValue });
-  if (rest !== undefined) ranges.push({ ...rest, cause: reset });
+  if (rest !== undefined) ranges.push({ ...cut, ...rest, record: reset["undone"] === undefined ? reset : cut?.record });
   return cut !== undefined;
 }
 

@@ -66,6 +66,19 @@ function countedRunFrom(state: Runs, series: Series, counter: number): Run | und
   const { run } = series;
   if (run === undefined || counter > run.last) return undefined;
   if (counter >= run.first) return run;
+  const ordinal = sealedRunsBelow(state, series, counter);
+  return ordinal === series.sealedRuns ? run : state.sealedRun(series, ordinal);
+}
+
+/** The first counter of the hole that a skipped slot is in. Fills don't divide a hole. */
+export function holeStart(state: Runs, series: Series, skipped: number): number {
+  if (series.run !== undefined && series.run.last < skipped) return series.run.last + 1;
+  const below = sealedRunsBelow(state, series, skipped);
+  return below === 0 ? 0 : state.sealedRun(series, below - 1).last + 1;
+}
+
+/** How many sealed runs end below the counter. */
+function sealedRunsBelow(state: Runs, series: Series, counter: number): number {
   let low = 0;
   let high = series.sealedRuns;
   while (low < high) {
@@ -73,7 +86,7 @@ function countedRunFrom(state: Runs, series: Series, counter: number): Run | und
     if (state.sealedRun(series, middle).last < counter) low = middle + 1;
     else high = middle;
   }
-  return low === series.sealedRuns ? run : state.sealedRun(series, low);
+  return low;
 }
 
 /** @param steadyTime decides whether a reservation has expired */

@@ -13,6 +13,11 @@ export interface ResetRecord {
   readonly newValue: number;
   /** The slots that a forward reset skipped. */
   readonly skipped: NumberRange | undefined;
+  /**
+   * The counters that the reset went back over within its epoch. What is left of a gap keeps its reason. Resets below
+   * level 18 lack this field, and give the rest their own reason.
+   */
+  readonly undone?: NumberRange | undefined;
   /** The series' scope key, such as "site=HQ"; "" if the scope is global. */
   readonly scopeKey?: string;
   /** The version of the definition in force. */
@@ -30,5 +35,7 @@ export interface KeyedReset {
   /** The fields that a resend must repeat. */
   readonly fingerprint: string;
   /** The result for a resend. */
-  readonly result: (ResetRecord & { readonly scopeKey: string; readonly version: number }) | undefined;
+  readonly result:
+    | (ResetRecord & { readonly scopeKey: string; readonly version: number; readonly undone: NumberRange | undefined })
+    | undefined;
 }

@@ -225,8 +225,11 @@ export interface SequenceState {
    * @param isDated set by a reset that also stored its skipped slots in `dates`
    */
   indexSlot(series: Series, first: number, index: number, isDated?: true): void;
-  /** Records that the command moved the counter within the hole after the series' last run. */
-  indexReset(series: Series, command: ChangePosition): void;
+  /**
+   * Records that the command moved the counter within a hole between runs, or explained some of its slots.
+   * @param hole the counter after the run before it; 0 before the first run
+   */
+  indexInHole(series: Series, hole: number, command: ChangePosition): void;
 }
 
 /** The runs that imports added between the runs of a series' epoch. */

@@ -1,6 +1,6 @@
 import type { Static } from "typebox";
 import { LIST_CHECKPOINTS } from "./audit/checkpoints.js";
-import { EXPLAIN } from "./audit/explain.js";
+import { EXPLAIN, EXPLAIN_GAP } from "./audit/explain.js";
 import type { exportQuery } from "./audit/export.js";
 import { LIST_GAPS, LIST_UNCONFIRMED } from "./audit/gaps.js";
 import { LIST_ALL_RECORDS, LIST_RECORDS } from "./audit/list.js";
@@ -76,6 +76,7 @@ export const ENDPOINTS = [
   ...TENANT_ENDPOINTS,
   // Audit trail
   EXPLAIN,
+  EXPLAIN_GAP,
   LIST_RECORDS,
   LIST_ALL_RECORDS,
   LIST_GAPS,

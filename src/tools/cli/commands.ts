@@ -4,6 +4,7 @@ import { auditCommand } from "./audit/audit.js";
 import { closeCommand, reportCommand } from "./audit/close.js";
 import { correctDateCommand } from "./audit/correct-date.js";
 import { eventsCommand } from "./audit/events.js";
+import { explainCommand } from "./audit/explain.js";
 import { checkpointsCommand, exportCommand, summaryCommand } from "./audit/export.js";
 import { gapsCommand, unconfirmedCommand, validateCommand } from "./audit/gaps.js";
 import { periodsCommand } from "./audit/periods.js";
@@ -43,6 +44,7 @@ export async function folioProgram(version: string, args: readonly string[]): Pr
     releaseCommand(),
     voidCommand(),
     gapsCommand(),
+    explainCommand(),
     unconfirmedCommand(),
     validateCommand(),
     statusCommand(),

@@ -22,7 +22,7 @@ More commands:
   Databases  number-rows, table
   Sequences  apply, tenants, reset, import, give-up-import, reconcile
   Closing    report, close, periods, summary, correct-date
-  Auditing   audit, events, validate, export, checkpoints, verify
+  Auditing   audit, events, explain, validate, export, checkpoints, verify
   Nodes      node, keys, certs, clock, change-settings, repair, debug
   Backups    backup, archive, start-afresh
   Recovery   restore, recover, finish-restore, end-skipping

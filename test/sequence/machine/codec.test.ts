@@ -178,6 +178,7 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
     reason: text,
     documentRef: text,
     number: optional(fc.record({ fullNumber: text, counter: number, index: number, ordinal: fc.nat(), date: text })),
+    gap: optional(fc.record({ period: text, scopeKey: text, epoch: number, first: number, last: number })),
   }),
   noteRestore: fc.record({
     predecessors: fc.array(text),

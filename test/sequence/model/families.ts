@@ -40,6 +40,11 @@ const FAMILIES: readonly TestedFamily[] = [
   { family: "order", lives: 24, title: "a chronological series keeps its numbers in date order when it reuses them" },
   { family: "billing", lives: 4, title: "a released run can be numbered again as far back as its series remembers" },
   { family: "sites", lives: 6, title: "a site's key settles the numbers that were drawn for its site, and no others" },
+  {
+    family: "gaps",
+    lives: 24,
+    title: "a skipped number has the reason of its newest explanation, or else of its skip",
+  },
 ];
 
 export const TESTED_FAMILIES = FAMILIES.map((tested) => ({ ...tested, first: Math.ceil(tested.lives / 4) }));

@@ -14,6 +14,7 @@ import { reconcile as reconcileList } from "../../../src/tools/lists/reconciling
 import { ExportCheck } from "../../../src/tools/verify/export.js";
 import { configure, NOBODY, NumberingWorld } from "../world.js";
 import { firstLevelOf } from "./first-level.js";
+import { withGap } from "./gap-lives.js";
 import { type CommandStep, type Scene, type Step, toCommand } from "./generator.js";
 import { describe, numbersIn } from "./observe.js";
 import { Books, Discrepancy, insist, MANUAL_LEVEL, type Sequence } from "./reference/books.js";
@@ -149,7 +150,8 @@ export class LifeRun {
     const tenants = this.world.level >= TENANTS_LEVEL ? ["acme:A", "acme:B", "globex:A"] : [];
     const prefixes = ["A", "B", "A1", ...tenants] as const;
     const scene: Scene = { books: this.books, sent: this.#sent, prefixes, year: YEAR, usesRest };
-    const command = withSiteKey(withResetKey(step, toCommand({ ...step, isJoined }, scene), scene), scene);
+    const built = withGap(step, toCommand({ ...step, isJoined }, scene), scene);
+    const command = withSiteKey(withResetKey(step, built, scene), scene);
     const { allowsOverlap } = step.fields;
     const request = command && usesRest ? toRequest(command, this.books, allowsOverlap) : undefined;
     if (request === undefined) this.#send(command, await this.#resetCounters(command));

@@ -121,7 +121,18 @@ export function toRequest(command: Command, books: Books, allowsOverlap: boolean
       return { command, method: "DELETE", url: `/sequences/${prefix}`, fields: { force, reason } };
     }
     case "explain": {
-      const { prefix, reason, documentRef, number } = command;
+      const { prefix, reason, documentRef, number, gap } = command;
+      if (gap !== undefined) {
+        const { period, scopeKey, epoch, first, last } = gap;
+        return post(`/gaps/${prefix}`, {
+          reason,
+          period,
+          scope_key: scopeKey,
+          epoch,
+          first_counter: first,
+          last_counter: last,
+        });
+      }
       const use = number && { full_number: number.fullNumber, message_id: `${number.index}-${number.ordinal}` };
       return post(`/audit/${prefix}`, { reason, document_ref: documentRef, ...use });
     }

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { focusedLives } from "./focused-lives.js";
+import { gapLives } from "./gap-lives.js";
 import { lives } from "./generator.js";
 import { letterLives } from "./letter-lives.js";
 import { LifeRun } from "./life.js";
@@ -36,6 +37,7 @@ const FAMILIES = {
   redone: redoneLives,
   billing: billingLives,
   sites: siteLives,
+  gaps: gapLives,
 };
 export type Family = keyof typeof FAMILIES;
 

@@ -46,6 +46,7 @@ POST /reservations/$reservation_id/release {"reason":"test"}
 POST /dates/A {"full_number":"A-1","document_date":"2026-11-17","reason":"test"}
 POST /audit/A {"reason":"test"}
 POST /reset {"prefix":"A","new_value":100,"reason":"test"}
+POST /gaps/A {"first_counter":99,"reason":"test"}
 POST /reset/A {"new_value":200,"reason":"test","reset_key":"once"}
 POST /reset/A {"new_value":200,"reason":"test","reset_key":"once"}
 POST /periods/A/close {"period":"2026-01","mode":"hard","reason":"test"}
@@ -113,6 +114,7 @@ Void {"prefix":"G","counter":4,"reason":"test"}
 CorrectDate {"prefix":"G","full_number":"G-2","document_date":"2026-11-17","reason":"test"}
 Explain {"prefix":"G","reason":"test"}
 ResetCounter {"prefix":"G","new_value":100,"reason":"test"}
+ExplainGap {"prefix":"G","first_counter":99,"reason":"test"}
 ClosePeriod {"prefix":"G","period":"2026-01","mode":"soft","reason":"test"}
 EndSkipping {"reason":"test"}
 ? AddTenant {"tenant":"tyrell"}

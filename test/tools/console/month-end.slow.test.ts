@@ -141,6 +141,19 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     }
   });
 
+  await t.test("part of a skipped gap can be explained, and the list of gaps then shows both reasons", async (t) => {
+    await go("sequences/a:INV");
+    const gaps = page.getByRole("table", { name: "Gaps" });
+    await gaps.getByRole("button", { name: "Explain" }).click();
+    await dialog.getByLabel("Last number").fill("9");
+    await submit("Save explanation", "the forms got wet");
+    await gaps.getByText("the forms got wet").waitFor();
+    t.match(await gaps.getByRole("row").filter({ hasText: "Skipped" }).allTextContents(), [
+      /no\. 7 to 9 .*maria.*the forms got wet/,
+      /no\. 10 to 20 .*a new pad of forms/,
+    ]);
+  });
+
   await t.test("a sequence that only tenants can draw from has no buttons to draw or close a period", async (t) => {
     // INV only holds the tenants' shared settings. The numbers belong to their copies, a:INV and b:INV.
     await go("sequences/INV");

@@ -274,10 +274,27 @@ class ExplainOptions(CallOptions, total=False):
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]
-    #: Instead of document_ref: the number that it concerns.
+    #: Instead of document_ref: the number that it concerns. If it was skipped, the explanation becomes the gap's
+    #: reason.
     full_number: Optional[str]
     #: With full_number: the draw that is meant, if the number was drawn more than once; the latest if empty.
     message_id: Optional[str]
+    #: With full_number: the end of a range of skipped numbers.
+    last_full_number: Optional[str]
+
+
+class ExplainGapOptions(CallOptions, total=False):
+    #: The counter of the last one; defaults to first_counter.
+    last_counter: Optional[int]
+    #: The series' period; empty if it has none.
+    period: Optional[str]
+    #: The series' scope key, such as site=SG.
+    scope_key: Optional[str]
+    #: How many times the counter had been restarted; defaults to the current value.
+    epoch: Optional[int]
+    client_id: Optional[str]
+    correlation_id: Optional[str]
+    generated_by: Optional[str]
 
 
 class CorrectDateOptions(CallOptions, total=False):

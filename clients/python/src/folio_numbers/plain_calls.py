@@ -181,6 +181,13 @@ class PlainCalls:
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return self._run(calls.change("Explain", wire.ExplainRequest(), fields, records.explained_records_of))
 
+    def explain_gap(
+        self, prefix: str, *, reason: str, first_counter: int, **given: Unpack[options.ExplainGapOptions]
+    ) -> records.ExplainedRecords:
+        """Gives skipped numbers a new reason. They are named by their counters, as in the list of gaps."""
+        fields: dict[str, object] = {"prefix": prefix, "reason": reason, "first_counter": first_counter, **given}
+        return self._run(calls.change("ExplainGap", wire.ExplainGapRequest(), fields, records.explained_records_of))
+
     def correct_date(
         self, prefix: str, document_date: Union[str, date], *, reason: str, **given: Unpack[options.CorrectDateOptions]
     ) -> records.CorrectedDate:
@@ -394,6 +401,13 @@ class AsyncPlainCalls:
         """Adds an explanation to the records of a sequence, or of one of its documents or numbers."""
         fields: dict[str, object] = {"prefix": prefix, "reason": reason, **given}
         return await self._run(calls.change("Explain", wire.ExplainRequest(), fields, records.explained_records_of))
+
+    async def explain_gap(
+        self, prefix: str, *, reason: str, first_counter: int, **given: Unpack[options.ExplainGapOptions]
+    ) -> records.ExplainedRecords:
+        """Gives skipped numbers a new reason. They are named by their counters, as in the list of gaps."""
+        fields: dict[str, object] = {"prefix": prefix, "reason": reason, "first_counter": first_counter, **given}
+        return await self._run(calls.change("ExplainGap", wire.ExplainGapRequest(), fields, records.explained_records_of))
 
     async def correct_date(
         self, prefix: str, document_date: Union[str, date], *, reason: str, **given: Unpack[options.CorrectDateOptions]

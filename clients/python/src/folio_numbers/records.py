@@ -396,7 +396,7 @@ class Gap:
     #: RFC 3339, UTC; absent if unknown.
     since: Optional[str]
     reason: str
-    #: The record that caused the gap.
+    #: The record that caused the gap, or its newest explanation.
     message_id: str
     principal: str
     client_id: str

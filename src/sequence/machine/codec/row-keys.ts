@@ -41,7 +41,7 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
  * | m1/n/prefix/entry | the entry explains something about a document; empty |
  * | m1/notes/entry-ordinal/counter/entry/ordinal | a note on one number of a draw, or on all if there is no counter; empty |
  * | m1/i/prefix/period/scope/epoch/first | StoredSlotIndex: the entry that drew or skipped the slots from `first` on |
- * | m1/m/prefix/period/scope/epoch/first/entry/ordinal | a reset within the hole that begins at that counter; empty |
+ * | m1/m/prefix/period/scope/epoch/first/entry/ordinal | a reset or an explanation within the hole that begins at that counter; empty |
  * | m1/f/prefix/period/scope/epoch | StoredFills: runs that imports added between the others |
  * | m1/j/prefix/period/scope/epoch/first | StoredSlotIndex: the entry that filled slots from that one on |
  * | m1/e/prefix/period/scope/epoch/first | StoredMarks: what became of slots from that one on |
@@ -264,12 +264,12 @@ export function epochOfRow(key: string): number {
   return Number(key.slice(-2 * WIDTH - 1, -WIDTH - 1));
 }
 
-/** @param hole the counter after the series' last run; 0 before its first */
+/** @param hole the counter after the run before it; 0 before the series' first run */
 export function resetKey(series: Series, hole: number, index: number, ordinal: number): string {
   return `${resetRange(series, hole).gte}${fixed(index)}/${fixed(ordinal)}`;
 }
 
-/** The resets within one hole, oldest first. */
+/** The resets and explanations within one hole, oldest first. */
 export function resetRange(series: Series, hole: number): RowRange {
   const path = `m1/m/${seriesPath(series)}/${fixed(series.epoch)}/${fixed(hole)}`;
   return { gte: `${path}/`, lt: `${path}0` };

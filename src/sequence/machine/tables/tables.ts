@@ -566,8 +566,8 @@ export class SequenceTables implements SequenceState {
     this.#state.put(slotKey(series, first), StoredSlotIndex.encode({ index, isDated }, this.#writer).finish());
   }
 
-  indexReset(series: Series, { index, ordinal }: ChangePosition): void {
-    this.#state.put(resetKey(series, (series.run?.last ?? -1) + 1, index, ordinal), new Uint8Array(0));
+  indexInHole(series: Series, hole: number, { index, ordinal }: ChangePosition): void {
+    this.#state.put(resetKey(series, hole, index, ordinal), new Uint8Array(0));
   }
 
   #loadSequence(prefix: string): StoredSequence | undefined {

@@ -7,4 +7,5 @@ export const AUDIT_COLUMNS: readonly string[] = [
   "document_date", "idempotency_key", "old_value", "new_value", "force", "version", "change", "issued", "late",
   "limit_ms", "drawn", "reservation", "mode", "first_day", "last_day", "hard_until", "action", "name", "node_id",
   "address", "old_document_date", "not_granted", "expired", "unused", "last_numbers", "is_void",
+  "gap", "undone",
 ];

@@ -56,7 +56,7 @@ const gapSchema = Type.Object({
   last_full_number: nullableText,
   since: nullable(Type.String({ description: "When the numbers entered this state (RFC 3339, UTC); null if unknown" })),
   reason: Type.String(),
-  message_id: Type.String({ description: "The audit record of the change that caused the gap" }),
+  message_id: Type.String({ description: "The audit record that caused the gap, or its newest explanation" }),
   principal: principalName,
   client_id: Type.String(),
   generated_by: Type.String(),
@@ -233,7 +233,7 @@ function parsePosition(text: string): GapPosition {
 }
 
 function gapJson(
-  { numbers, draw, changes, ...gap }: Gap,
+  { numbers, draw, changes, explanation, ...gap }: Gap,
   definition: Definition | undefined,
 ): Static<typeof gapSchema> {
   const { period, scopeKey, epoch, first, last, count, state } = gap;
@@ -242,6 +242,7 @@ function gapJson(
   const hasExpired = state === "released" && record?.kind === "reserved";
   const time = record && record.time + (hasExpired ? (record.limitMs ?? 0) : 0);
   const since = time === undefined ? undefined : instantText(time);
+  const author = explanation ?? record;
   // A skipped number has no document. Its record may be that of the command which skipped it, and the document in there
   // belongs to another number.
   const documents = (draw === undefined ? [] : [draw, ...changes])
@@ -258,11 +259,11 @@ function gapJson(
     first_full_number: numbers?.first ?? null,
     last_full_number: numbers?.last ?? null,
     since: since ?? null,
-    reason: hasExpired ? RESERVATION_EXPIRED : (record?.reason ?? ""),
-    message_id: record?.messageId ?? "",
-    principal: record?.principal ?? "",
-    client_id: record?.clientId ?? "",
-    generated_by: record?.generatedBy ?? "",
+    reason: hasExpired ? RESERVATION_EXPIRED : (author?.reason ?? ""),
+    message_id: author?.messageId ?? "",
+    principal: author?.principal ?? "",
+    client_id: author?.clientId ?? "",
+    generated_by: author?.generatedBy ?? "",
     document_ref: documents.at(-1) ?? "",
     declare_by: declarationDeadline(gap, time, definition),
     prefix: gap.prefix,

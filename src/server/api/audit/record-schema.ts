@@ -54,7 +54,8 @@ const description =
   "counters that were granted after the counter had passed them. `epoch` counts the counter's restarts. A " +
   "reservation expires `limit_ms` after `time`. If it is `late`, its confirmation draws the numbers and has " +
   "`drawn`. An import has `filled` if it filled a gap, and `last_numbers` if it noted the end of its list. " +
-  "A date correction has `is_void` if its number is void. " +
+  "A date correction has `is_void` if its number is void. An explanation of skipped numbers has their " +
+  "counters in `gap`. A reset that went back has the counters that it freed in `undone`. " +
   "`issued` is how many numbers a deleted sequence had issued";
 export const recordSchema = Type.Unsafe<AuditedEvent>(Type.Object(recordProperties, { description }));
 

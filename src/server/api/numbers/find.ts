@@ -28,6 +28,7 @@ import {
   patternField,
   periodField,
   prefixField,
+  scopeKeyField,
   textField,
 } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
@@ -37,8 +38,6 @@ import { batchMessage } from "./draw.js";
 import { batchBody, batchResponse } from "./draw-schemas.js";
 import { wrongCheck } from "./resolve-number.js";
 
-/** Longer than any scope key. */
-const SCOPE_KEY_LENGTH_MAX = 1000;
 /** Local reads don't yield to the event loop by themselves. This many take a few milliseconds. */
 const LOOKUPS_PER_TURN = 25;
 
@@ -116,7 +115,7 @@ export const FIND_NUMBERS = defineEndpoint({
       "Only search for the counter in the series with this period and scope_key; requires counter and one sequence's prefix",
     ),
     scope_key: optional(
-      Type.String({ maxLength: SCOPE_KEY_LENGTH_MAX }),
+      scopeKeyField,
       "The series' scope key as in an audit record, such as site=SG; defaults to none",
     ),
     with_draw: optional(flagField, "Add the audit record of each number's draw, as `draw`; not with document_ref"),
@@ -214,7 +213,7 @@ function numbersJson(
   // The text has the format of the sequence `wrongCheckOf`, but its check digits are wrong.
   if (answer.wrongCheckOf !== undefined) throw wrongCheck(fullNumber, answer.wrongCheckOf);
   if (skipped !== undefined) {
-    const why = skipped.changes.at(-1)?.reason;
+    const why = (skipped.explanation ?? skipped.changes.at(-1))?.reason;
     const message = `the number ${fullNumber} was never drawn from ${skipped.prefix}: it was skipped${why ? ` (${why})` : ""}`;
     throw new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a number that wasn't skipped", message }] });
   }

@@ -1,11 +1,13 @@
+import { folioCommand, shellWord } from "../../../lib/shell-word.js";
 import { civilFromDays } from "../../../sequence/definition/civil-date.js";
-import { localDate, periodOf, periodStartDays } from "../../../sequence/public/definitions.js";
+import { localDate, periodOf, periodStartDays, scopeKeyOf } from "../../../sequence/public/definitions.js";
 import { withPlainBlanks } from "../../../sequence/public/names.js";
 import {
   type Counter,
   type FoundNumber,
   findCounter,
   findNumber,
+  findSkippedSlots,
   listRecords,
   readDefinition,
 } from "../../../sequence/public/queries.js";
@@ -53,7 +55,7 @@ export async function resolveNumber(
   }
   const draws = await findInDrawsSeries(given, backend);
   const found = draws.at(-1);
-  if (found === undefined) throw neverDrawn(given, await findInPreviousPeriod(given, backend));
+  if (found === undefined) throw neverDrawn(given, await whyNeverDrawn(given, backend));
   if (!found.isCurrent) {
     const why = `can no longer be changed: ${given.prefix} was force-reset or deleted after it was issued`;
     throw conflict(found, "full_number", "a number issued since the sequence was last force-reset or deleted", why);
@@ -125,6 +127,35 @@ function isBareCounter({ full_number: fullNumber, period = "" }: NumberFields): 
   return fullNumber === undefined && period === "";
 }
 
+/** The end of a "never drawn" error. It may be empty. */
+async function whyNeverDrawn(given: NumberFields, backend: NumberReader): Promise<string> {
+  const earlier = await findInPreviousPeriod(given, backend);
+  const other = earlier && `if you mean ${earlier.fullNumber}, send it as full_number`;
+  const command = await explainingCommand(given, backend);
+  if (command === undefined) return other === undefined ? "" : ` in the current period: ${other}`;
+  const skipped = `: it was skipped, so it is already a gap. To record why, run ${command}`;
+  return other === undefined ? skipped : ` in the current period${skipped}. But ${other}`;
+}
+
+/** The command that explains the number; undefined if it wasn't skipped. */
+async function explainingCommand(given: NumberFields, backend: NumberReader): Promise<string | undefined> {
+  const { prefix = "", counter = 0, full_number: fullNumber } = given;
+  const { definition } = await queryExisting(backend, readDefinition, { prefix }, "local");
+  const scopeKey = normalized(scopeKeyOf(definition.scope, requestScope(given)));
+  const number = fullNumber ?? { counter, period: given.period || undefined, scopeKey, epoch: undefined };
+  const [slot] = (await queryExisting(backend, findSkippedSlots, { prefix, number }, "local")).slots;
+  if (slot === undefined) return undefined;
+  if (fullNumber !== undefined) return folioCommand("explain", [prefix, fullNumber], "--reason TEXT");
+  const site = scopeKey.slice(`${definition.scope}=`.length);
+  const options = [
+    `--counter ${counter}`,
+    slot.period && `--period ${slot.period}`,
+    scopeKey && `--${definition.scope.replace("_", "-")}=${shellWord(site)}`,
+    "--reason TEXT",
+  ];
+  return folioCommand("explain", [prefix], options.filter(Boolean).join(" "));
+}
+
 /** Finds the number with this counter in the previous period, for the hint in a "never drawn" error. */
 async function findInPreviousPeriod(given: NumberFields, backend: NumberReader): Promise<FoundNumber | undefined> {
   const { prefix = "", counter = 0 } = given;
@@ -182,9 +213,8 @@ export function otherCounter(counter: number, fullNumber: string): Problem {
   return invalidField("counter", `omitted or ${counter}, the counter of ${fullNumber}`);
 }
 
-function neverDrawn({ prefix, counter, full_number: fullNumber }: NumberFields, earlier?: FoundNumber): Problem {
+function neverDrawn({ prefix, counter, full_number: fullNumber }: NumberFields, hint: string): Problem {
   const field = fullNumber === undefined ? "counter" : "full_number";
-  const hint = earlier ? ` in the current period: if you mean ${earlier.fullNumber}, send it as full_number` : "";
   const message = `${fullNumber ?? `number ${counter} of ${prefix}`} was never drawn${hint}`;
   return new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a number that was drawn", message }] });
 }

@@ -93,7 +93,10 @@ export const periodReport = Type.Object({
     description: "Numbers in use that were never confirmed; null if no drawn number in the period was confirmed",
   }),
   series: Type.Array(series, { description: "One entry for each counter that has numbers in the period" }),
-  gaps: Type.Array(gap, { description: "Void, released and skipped numbers" }),
+  gaps: Type.Array(gap, {
+    description:
+      "Void, released and skipped numbers. If skipped ones were explained, `record`, the author and the reason are the newest explanation's",
+  }),
   open: Type.Array(gap, { description: "Reserved numbers that can still be confirmed" }),
   other_periods: Type.Array(otherPeriod, {
     description:

@@ -150,6 +150,9 @@ export const periodField = Type.String({
   description: "a period as YYYY, YYYY-MM, YYYY-MM-DD, YYYY-W01 or YYYY-Q1, or empty for the current one",
 });
 
+/** No scope key is longer. */
+export const scopeKeyField = Type.String({ maxLength: 1000 });
+
 /** A calendar period, independent of the sequence's reset rule. */
 export const closedPeriodField = Type.String({
   pattern: "^[0-9]{4}(-[0-9]{2}(-[0-9]{2})?|-W[0-9]{2}|-Q[1-4])?$",

@@ -26,6 +26,12 @@ const WHO: Column = [
   (person, record) => person || property(record, "client_id") || property(record, "principal"),
 ];
 
+/** Empty for a single drawn number. Skipped numbers only have counters. */
+function lastNumber(last: unknown, record: unknown): unknown {
+  if (last === undefined) return property(property(record, "gap"), "last_counter");
+  return last === property(record, "first_full_number") ? "" : last;
+}
+
 /** Columns that a narrow terminal may drop come last. */
 const RECORDS: Listing = {
   list: "records",
@@ -33,8 +39,8 @@ const RECORDS: Listing = {
     WHEN,
     ["KIND", "kind"],
     ["PREFIX", "prefix"],
-    ["FROM", "first_full_number"],
-    ["TO", "last_full_number", (last, record) => (last === property(record, "first_full_number") ? "" : last)],
+    ["FROM", "first_full_number", (first, record) => first ?? property(property(record, "gap"), "first_counter")],
+    ["TO", "last_full_number", lastNumber],
     ["DOCUMENT", "document_ref"],
     WHO,
     ["REASON", "reason"],

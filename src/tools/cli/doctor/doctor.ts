@@ -203,7 +203,10 @@ function writeFindings(answered: readonly string[], findings: readonly Finding[]
 async function findExplanation(client: Api, prefix: string): Promise<string | undefined> {
   const latest = (kind: AuditChoice, isWanted: (record: AuditEntry) => unknown) =>
     first(items(client, "listRecords", { prefix, kind, order: "desc", limit: 100 }), isWanted);
-  const explanation = await latest("explained", (record) => !record.document_ref && !record.first_full_number);
+  const explanation = await latest(
+    "explained",
+    (record) => !record.document_ref && !record.first_full_number && !record.gap,
+  );
   if (explanation === undefined) return undefined;
   const causes = [await latest("reset", ({ force }) => force), await latest("deleted", ({ force }) => force)];
   const ids = causes.flatMap((cause) => cause?.message_id ?? []);

@@ -77,7 +77,13 @@ function settingsChanged({ change = {}, version }: AuditEntry): string {
 }
 
 /** Names the affected numbers: in full if the record has them, otherwise by their counters. */
-export function describeNumbers({ ranges = [], period = "", count = 0, ...record }: AuditEntry): string {
+export function describeNumbers({
+  gap,
+  ranges = gap ? [gap] : [],
+  period = "",
+  count = 0,
+  ...record
+}: AuditEntry): string {
   const { first_full_number: first, last_full_number: last = first } = record;
   const size = count > 1 ? ` (${pluralize(count, "number")})` : "";
   if (first !== undefined) return last === first ? first : `${first} to ${last}${size}`;

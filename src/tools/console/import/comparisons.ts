@@ -29,8 +29,11 @@ let known = SAVED.read();
 function stampOf(figures: PeriodReport): string {
   const { total, in_use, void: voided, released, reserved, skipped, gaps, changes, after_close } = figures;
   const corrections = [...changes, ...after_close].filter(({ kind }) => kind === "dateCorrected").length;
-  const newestGap = gaps.reduce((newest, { record }) => Math.max(newest, record), 0);
-  return [total, in_use, voided, released, reserved, skipped, corrections, newestGap].join(" ");
+  // The record of a skipped gap changes with each explanation, so its time stands in for it.
+  const ofDrawn = gaps.filter(({ state }) => state !== "skipped");
+  const newestGap = ofDrawn.reduce((newest, { record }) => Math.max(newest, record), 0);
+  const lastSkip = gaps.reduce((last, { state, time }) => (state === "skipped" && time > last ? time : last), "");
+  return [total, in_use, voided, released, reserved, skipped, corrections, newestGap, lastSkip].join(" ");
 }
 
 function saved({ prefix, period }: PeriodReport): PeriodComparison | undefined {

@@ -132,7 +132,11 @@ async function lookUp(
     const isSkipped = propertiesOf(error)["field"] === "full_number";
     if (isSkipped && action !== "confirm" && declaresUnused(definition))
       return { ...undrawn, state: "skipped", ...CHANGE };
-    return { ...undrawn, verdict: "problem", problem: isSkipped ? "was skipped" : "was never drawn" };
+    return {
+      ...undrawn,
+      verdict: "problem",
+      problem: isSkipped ? "was skipped: folio explain records why" : "was never drawn",
+    };
   }
 }
 

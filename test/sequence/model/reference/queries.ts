@@ -41,6 +41,7 @@ import {
   patternsOf,
 } from "./definitions.js";
 import { lacksCentury, lacksScope, localName, NO_SCOPE, numberFormat, shareText, tenantPart } from "./formats.js";
+import { judgeSkippedSlots } from "./gap-reasons.js";
 import { planImport } from "./imports.js";
 import { judgeHasCounter, judgeKeysInUse, judgeScopeSpellings } from "./in-use.js";
 import { judgeIndexedReads } from "./indexed-reads.js";
@@ -95,6 +96,7 @@ export const QUERY_JUDGES: Readonly<Record<QueryName, QueryJudge>> = {
   findCounter: each(judgeCounters),
   searchCounter: judgeCounterSearch,
   listGaps: each(judgeGaps),
+  findSkippedSlots: each(judgeSkippedSlots),
   validateSeries: each(judgeValidation),
   findPeriodEntries: each(judgeIndexedReads),
   countMonths: each(judgeSummary),

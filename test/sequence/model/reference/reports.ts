@@ -19,6 +19,7 @@ import {
   same,
 } from "./books.js";
 import { addDays, type Days, datesOf, dayNumber, includes } from "./calendar.js";
+import { compareReasons } from "./gap-reasons.js";
 import { countersFrom } from "./numbers.js";
 import { allGaps, exportLines, type Folio, read } from "./reader.js";
 
@@ -69,6 +70,9 @@ export async function judgeGaps(books: Books, folio: Folio, sequence: Sequence):
       }),
     );
     checkHoles(series, own.filter(({ state }) => state === "skipped").flatMap(countersOf));
+    for (const gap of own.filter(({ state }) => state === "skipped")) {
+      compareReasons("among the gaps", series, countersOf(gap), (gap.explanation ?? gap.changes.at(-1))?.messageId);
+    }
     for (const { first, changes } of unused) {
       const { changedBy, drawId } = series.slots.get(first) as Holding;
       same(`cause of the gap at ${first}`, changes.at(-1)?.messageId ?? drawId, changedBy.id);
@@ -173,6 +177,10 @@ export async function judgeReports(books: Books, folio: Folio, sequence: Sequenc
     const query = { prefix, days, calendars, record: ids.length, time: LATER } as const;
     const { lists } = await read(folio, buildPeriodReport, query);
     compareFigures(lists, epochs, dates);
+    for (const gap of lists.gaps.filter(({ state }) => state === "skipped")) {
+      const series = epochs.find((one) => nameOf(one) === seriesOf(gap)) as Series;
+      compareReasons("in the report", series, reportedCounters(gap), ids[gap.record - 1]);
+    }
     return lists;
   };
 

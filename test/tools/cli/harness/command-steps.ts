@@ -49,6 +49,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
   "config list": {},
   "config refresh-zones": {},
   reset: { given: `R 50 ${WHY}`, shows: ["status R", /R000051/] },
+  explain: { given: "R --counter 40 --reason spoilt", shows: ["gaps R", /spoilt/] },
   "config delete": { given: `R --force ${WHY}`, shows: ["audit R --kind deleted", /deleted/] },
   "tenants add": { given: "acme globex", shows: ["tenants", /globex/] },
   "tenants suspend": { given: `acme ${WHY}`, shows: ["tenants --search acme", /"suspended": true/] },

@@ -72,6 +72,7 @@ const HEADERS: readonly (readonly [string, string])[] = [
   ["periods list CSV", "first_day,last_day,mode"],
   ["checkpoints", "prefix,record,time,link,public_key"],
   ["reset CSV 20000 --reason skip", "success,message,old_value,new_value,reset_id,next_full_number"],
+  ["explain CSV CSV-19999 --reason spoilt", "message_id"],
   ["config delete NEW --force --reason typo", "message,version,issued"],
   [
     "change-settings --auto-create --time-zone UTC --reason trial",

@@ -248,7 +248,20 @@ export interface Explain {
   /** The document that it concerns. Without a document or a number, it concerns the whole sequence. */
   documentRef: string;
   /** The number that it concerns. Ignored below level 11. */
-  number: ExplainedNumber | undefined;
+  number:
+    | ExplainedNumber
+    | undefined;
+  /** Level 18: the skipped numbers that it concerns, instead of a document or a number. */
+  gap: ExplainedGap | undefined;
+}
+
+/** Skipped slots of one epoch of a series. Only the journal says which counters were skipped, so the API checks both ends. */
+export interface ExplainedGap {
+  period: string;
+  scopeKey: string;
+  epoch: number;
+  first: number;
+  last: number;
 }
 
 export interface ExplainedNumber {
@@ -717,7 +730,11 @@ export interface ResetDone {
     | number
     | undefined;
   /** Level 16: that counter itself, if it lies between two steps. */
-  exactValue?: number | undefined;
+  exactValue?:
+    | number
+    | undefined;
+  /** Level 18: the counters that the reset went back over, without starting a new epoch. */
+  undone: Range | undefined;
 }
 
 export interface StoredKeyedReset {
@@ -1320,7 +1337,11 @@ export interface Explained {
     | string
     | undefined;
   /** The number that it is about, from level 11 on. */
-  fullNumber?: string | undefined;
+  fullNumber?:
+    | string
+    | undefined;
+  /** The skipped numbers that it is about, from level 18 on. */
+  gap: ExplainedGap | undefined;
 }
 
 export interface DayCount {
@@ -3408,7 +3429,7 @@ export const NoteMember: MessageFns<NoteMember> = {
 };
 
 function createBaseExplain(): Explain {
-  return { prefix: "", reason: "", documentRef: "", number: undefined };
+  return { prefix: "", reason: "", documentRef: "", number: undefined, gap: undefined };
 }
 
 export const Explain: MessageFns<Explain> = {
@@ -3424,6 +3445,9 @@ export const Explain: MessageFns<Explain> = {
     }
     if (message.number !== undefined) {
       ExplainedNumber.encode(message.number, writer.uint32(34).fork()).join();
+    }
+    if (message.gap !== undefined) {
+      ExplainedGap.encode(message.gap, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -3471,6 +3495,104 @@ export const Explain: MessageFns<Explain> = {
             }
 
             message.number = ExplainedNumber.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.gap = ExplainedGap.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseExplainedGap(): ExplainedGap {
+  return { period: "", scopeKey: "", epoch: 0, first: 0, last: 0 };
+}
+
+export const ExplainedGap: MessageFns<ExplainedGap> = {
+  encode(message: ExplainedGap, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.period !== "") {
+      writer.uint32(10).string(message.period);
+    }
+    if (message.scopeKey !== "") {
+      writer.uint32(18).string(message.scopeKey);
+    }
+    if (message.epoch !== 0) {
+      writer.uint32(24).uint64(message.epoch);
+    }
+    if (message.first !== 0) {
+      writer.uint32(32).uint64(message.first);
+    }
+    if (message.last !== 0) {
+      writer.uint32(40).uint64(message.last);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ExplainedGap {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseExplainedGap();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.period = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.scopeKey = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.epoch = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.first = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.last = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -6986,6 +7108,7 @@ function createBaseResetDone(): ResetDone {
     resendOf: undefined,
     carriedValue: undefined,
     exactValue: undefined,
+    undone: undefined,
   };
 }
 
@@ -7026,6 +7149,9 @@ export const ResetDone: MessageFns<ResetDone> = {
     }
     if (message.exactValue !== undefined) {
       writer.uint32(192).uint64(message.exactValue);
+    }
+    if (message.undone !== undefined) {
+      Range.encode(message.undone, writer.uint32(202).fork()).join();
     }
     return writer;
   },
@@ -7137,6 +7263,14 @@ export const ResetDone: MessageFns<ResetDone> = {
             }
 
             message.exactValue = longToNumber(reader.uint64());
+            continue;
+          }
+          case 25: {
+            if (tag !== 202) {
+              break;
+            }
+
+            message.undone = Range.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -12232,7 +12366,7 @@ export const StoredClock: MessageFns<StoredClock> = {
 };
 
 function createBaseExplained(): Explained {
-  return { documentDate: undefined, fullNumber: undefined };
+  return { documentDate: undefined, fullNumber: undefined, gap: undefined };
 }
 
 export const Explained: MessageFns<Explained> = {
@@ -12242,6 +12376,9 @@ export const Explained: MessageFns<Explained> = {
     }
     if (message.fullNumber !== undefined) {
       writer.uint32(18).string(message.fullNumber);
+    }
+    if (message.gap !== undefined) {
+      ExplainedGap.encode(message.gap, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -12273,6 +12410,14 @@ export const Explained: MessageFns<Explained> = {
             }
 
             message.fullNumber = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.gap = ExplainedGap.decode(reader, reader.uint32());
             continue;
           }
         }

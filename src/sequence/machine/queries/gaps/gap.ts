@@ -25,6 +25,8 @@ export interface Gap {
   readonly draw: AuditRecord | undefined;
   /** Changes since that draw, oldest first. The last one made them a gap, unless their reservation expired. */
   readonly changes: readonly AuditRecord[];
+  /** For skipped numbers: their newest explanation, which replaces the reason of the change that skipped them. */
+  readonly explanation?: AuditRecord;
   /** For unconfirmed numbers: their document date, after any corrections. */
   readonly date?: CivilDate;
   /** For unconfirmed numbers: the name of their `DocumentOwner`, if any. */
@@ -40,7 +42,7 @@ export interface Gap {
 export async function gapOf(
   scan: SlotScan,
   series: Series,
-  { first, last, step, state, mark, passing }: Stretch,
+  { first, last, step, state, mark, passing, explanation }: Stretch,
 ): Promise<Gap> {
   const { reading, history } = scan;
   const { prefix, period, scopeKey, epoch } = series;
@@ -51,6 +53,7 @@ export async function gapOf(
     numbers: undefined,
     draw: undefined,
     changes: passing === undefined ? [] : [await history.causeOf(series, passing)],
+    ...(explanation && { explanation }),
   };
   if (mark === undefined && !isDeclared) return withoutTexts;
   const use = await (mark === undefined ? importAfter(scan, series, first) : history.latestUse(series, first));

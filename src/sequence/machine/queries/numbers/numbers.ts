@@ -13,7 +13,7 @@ import { type Gap, gapOf } from "../gaps/gap.js";
 import type { Caches } from "../queries.js";
 import { isSameSeries, selectedSeries } from "../slots/series-scan.js";
 import { SlotHistory } from "../slots/slot-history.js";
-import { eachStretchList, startSlotScan } from "../slots/stretches.js";
+import { skippedAt, startSlotScan } from "../slots/stretches.js";
 import { numbersAt, sequenceWithOtherCheck, slotsNamed, type TextSearch } from "./number-search.js";
 
 /** Limits a search by counter: a daily sequence has a number 1 for every day. */
@@ -116,9 +116,8 @@ async function findSkipped(reading: Reading, slots: readonly (SeriesRef & Number
   const scan = startSlotScan(reading);
   for (const { prefix, period, scopeKey, counter } of slots) {
     const series = reading.tables.series(prefix, period, scopeKey);
-    if (series === undefined || counter > series.current) continue;
-    const [stretch] = (await eachStretchList(scan, series, counter).next()).value ?? [];
-    if (stretch?.state === "skipped" && stretch.first === counter) return gapOf(scan, series, stretch);
+    const stretch = series && (await skippedAt(scan, series, counter));
+    if (series !== undefined && stretch !== undefined) return gapOf(scan, series, stretch);
   }
   return undefined;
 }

@@ -9,7 +9,13 @@ import type { NumberSlot } from "../../../format/parse.js";
 import type { FoundNumber } from "../../../found-number.js";
 import { indexedEveryReset } from "../../../levels.js";
 import { compareMessageIds, positionOf } from "../../../report/records.js";
-import { EXPIRED_REASON, type SkippedPart, skippedParts } from "../../../report/skipped-parts.js";
+import {
+  EXPIRED_REASON,
+  type Explainable,
+  explainSkipped,
+  type SkippedPart,
+  skippedParts,
+} from "../../../report/skipped-parts.js";
 import type { NumberRange } from "../../../result.js";
 import { type ChangePosition, hasSlot, isImportedSlot, markOf } from "../../../slots/slots.js";
 import type { Series, SeriesRef } from "../../../state/series.js";
@@ -49,7 +55,7 @@ export interface SlotUse {
 }
 
 /** Slots that a command skipped, or whose range it added after the counter had passed them. */
-export interface SkippedSlots extends SlotRange {
+export interface SkippedSlots extends Explainable<AuditRecord> {
   readonly record: AuditRecord;
 }
 
@@ -164,34 +170,30 @@ export class SlotHistory {
   }
 
   /**
-   * Lists the skipped slots of a hole between two runs, ascending, each with the command that skipped it. Any other
-   * counters there were jumped over after a change of settings.
+   * Lists the skipped slots of a hole between two runs, ascending, each with the command that skipped it and its newest
+   * explanation. Any other counters there were jumped over after a change of settings.
    * @param hole begins right after a run, or at 0
    */
   async skippedIn(series: Series, hole: NumberRange): Promise<readonly SkippedSlots[]> {
     const passed: SkippedSlots[] = [];
-    for (const { record, skipped, isOldReset } of await this.#movesIn(series, hole)) {
-      let { first } = hole;
-      if (isOldReset) first = Math.max(first, skipped === undefined ? 0 : mergeOldReset(passed, skipped, record));
-      else if (record.kind === "reset") {
-        // After number 4, resets to 10 and to 20 record 5-10 and 5-20. Only the part above the old value, 11-20, is new.
-        const { oldValue = 0, newValue = 0 } = record;
-        undoAbove(passed, Math.min(oldValue, newValue), record);
-        first = Math.max(first, oldValue + 1);
-      }
-      // Resets to 20 and back to 10 leave the hole 5-10. Keep 5-20 for now, so that `undoAbove` sees the second one cut it.
-      const slots = skipped && within(skipped, { first, last: skipped.last });
-      const unused = (record.unused ?? []).flatMap((range) => within({ ...range, step: 1 }, hole) ?? []);
-      const parts: readonly SkippedPart[] = slots === undefined ? unused : skippedParts(slots, record);
-      for (const { isExpired, ...part } of parts) {
-        const cause = isExpired ? { ...record, reason: EXPIRED_REASON } : record;
-        replaceSlots(passed, part, { ...part, record: cause }, () => false);
-      }
+    for (const move of await this.#movesIn(series, hole)) {
+      const { record } = move;
+      if (record.gap === undefined) addMove(passed, move, hole);
+      else explainSkipped(passed, record.gap, record);
     }
     return passed.flatMap((slots) => {
       const part = within(slots, hole);
-      return part === undefined ? [] : { ...part, record: slots.record };
+      return part === undefined ? [] : { ...slots, ...part };
     });
+  }
+
+  /** Splits slots of a hole by their explanations, if no record says that they were skipped. */
+  async explainedIn(series: Series, hole: NumberRange, slots: SlotRange): Promise<readonly Explainable<AuditRecord>[]> {
+    const parts: Explainable<AuditRecord>[] = [{ ...slots, record: undefined }];
+    for (const { record } of await this.#movesIn(series, hole)) {
+      if (record.gap !== undefined) explainSkipped(parts, record.gap, record);
+    }
+    return parts;
   }
 
   /**
@@ -208,13 +210,12 @@ export class SlotHistory {
     return { ...noting, time: passing.time, ...(!isFinished && { reason: SKIP_REASONS.import }) };
   }
 
-  /** Lists the commands that skipped slots of the hole or went back over them, oldest first. */
+  /** Lists the commands that skipped slots of the hole, explained them or went back over them, oldest first. */
   async #movesIn(series: Series, hole: NumberRange): Promise<readonly Move[]> {
+    const moves: Move[] = [...(await this.#rangesAddedIn(series, hole))];
     // Every series that starts at 1 has this hole, so it mustn't cost a scan.
-    if (hole.last === 0 && !this.#reading.tables.fills.isSlotIndexed(series, 0))
-      return [...(await this.#rangesAddedIn(series, hole))];
+    if (hole.last === 0 && moves.length === 0 && !this.#reading.tables.fills.isSlotIndexed(series, 0)) return [];
     const { prefix } = series;
-    const moves: Move[] = [];
     const rows = await this.#slotRows(series, hole);
     for (const index of new Set(rows.map(({ value }) => StoredSlotIndex.decode(value).index))) {
       for (const event of await this.#entries.naming(index, prefix, "skipped", hole)) {
@@ -229,7 +230,6 @@ export class SlotHistory {
       const event = await this.#entries.at(positionOfKey(key));
       if (event !== undefined) moves.push(event);
     }
-    moves.push(...(await this.#rangesAddedIn(series, hole)));
     return moves.sort((a, b) => compareMessageIds(a.record.messageId, b.record.messageId));
   }
 
@@ -403,6 +403,26 @@ export class SlotHistory {
   }
 }
 
+/** Updates a hole's skipped slots for a command that skipped some, or went back over them. */
+function addMove(passed: SkippedSlots[], { record, skipped, isOldReset }: Move, hole: NumberRange): void {
+  let { first } = hole;
+  if (isOldReset) first = Math.max(first, skipped === undefined ? 0 : mergeOldReset(passed, skipped, record));
+  else if (record.kind === "reset") {
+    // After number 4, resets to 10 and to 20 record 5-10 and 5-20. Only the part above the old value, 11-20, is new.
+    const { oldValue = 0, newValue = 0 } = record;
+    undoAbove(passed, Math.min(oldValue, newValue), record);
+    first = Math.max(first, oldValue + 1);
+  }
+  // Resets to 20 and back to 10 leave the hole 5-10. Keep 5-20 for now, so that `undoAbove` sees the second one cut it.
+  const slots = skipped && within(skipped, { first, last: skipped.last });
+  const unused = (record.unused ?? []).flatMap((range) => within({ ...range, step: 1 }, hole) ?? []);
+  const parts: readonly SkippedPart[] = slots === undefined ? unused : skippedParts(slots, record);
+  for (const { isExpired, ...part } of parts) {
+    const cause = isExpired ? { ...record, reason: EXPIRED_REASON } : record;
+    replaceSlots(passed, part, { ...part, record: cause }, () => false);
+  }
+}
+
 /**
  * Merges a reset from before level 9 into the skipped slots. Such a reset could overwrite the slot
  * row of an earlier one. Its record also lists what the earlier resets skipped, and may be the only trace of them, so
@@ -424,9 +444,10 @@ function mergeOldReset(passed: SkippedSlots[], { first, step }: SlotRange, recor
   return end + 1;
 }
 
-/** Removes the slots that a reset goes back over. What is left of a range gets the reset's reason. */
+/** Removes the slots that a reset goes back over. Below level 18, what is left of a range gets the reset's reason. */
 function undoAbove(passed: SkippedSlots[], counter: number, reset: AuditRecord): void {
   const [cut] = replaceSlots(passed, { first: counter + 1, last: Number.MAX_SAFE_INTEGER }, undefined, () => false);
+  if (reset.undone !== undefined) return;
   const rest = passed.at(-1);
   if (cut !== undefined && rest?.record === cut.record) passed[passed.length - 1] = { ...rest, record: reset };
 }

@@ -1,4 +1,5 @@
 import type { AuditRecord } from "../../../audit-trail.js";
+import type { Explainable } from "../../../report/skipped-parts.js";
 import { marksOfShortRun, type SlotMark, stateOf } from "../../../slots/slots.js";
 import type { NumberRange, Run, Series } from "../../../state/series.js";
 import { indexFrom, type SlotRange, within } from "../../../state/slot-ranges.js";
@@ -24,6 +25,8 @@ export interface Stretch extends SlotRange {
   readonly mark: SlotMark | undefined;
   /** For skipped slots: the audit record of the command that skipped them, if known. */
   readonly passing?: AuditRecord | undefined;
+  /** For skipped slots: their newest explanation. */
+  readonly explanation?: AuditRecord | undefined;
 }
 
 /** What one query's scans of many series share: the entries that they decoded, and their work since the last pause. */
@@ -73,6 +76,13 @@ export async function* eachStretchList(
   const { step = 1 } = reading.tables.sequence(series.prefix)?.definition ?? {};
   const end = series.current + step;
   for await (const stretch of betweenRuns(walk, before, { first: end, last: end, step })) yield [stretch];
+}
+
+/** The skipped slots from this counter on; undefined if the counter wasn't skipped. */
+export async function skippedAt(scan: SlotScan, series: Series, counter: number): Promise<Stretch | undefined> {
+  if (counter > series.current) return undefined;
+  const [stretch] = (await eachStretchList(scan, series, counter).next()).value ?? [];
+  return stretch?.state === "skipped" && stretch.first === counter ? stretch : undefined;
 }
 
 /** The last run that begins at the counter or before it; the first one if there is none. */
@@ -214,14 +224,23 @@ async function* skippedBetween(walk: Walk, before: Run | undefined, next: Run): 
   const passed = await history.skippedIn(series, { ...hole, last });
   // Resets at old levels wrote no index row. If no record explains the hole, assume that such a reset skipped it.
   if (passed.length === 0 && !hasUngranted(walk, hole) && (await history.mayHaveUnindexedResets(series.prefix))) {
-    const skipped = skippedBefore(next, before ?? runBeforeStart(walk));
-    if (skipped !== undefined) yield* skippedFrom(skipped, from);
+    yield* skippedWithoutRecord(walk, hole, skippedBefore(next, before ?? runBeforeStart(walk)));
   }
-  for (const { record, ...slots } of passed) {
+  for (const slots of passed) {
+    const { record } = slots;
     const reachesRun = record.kind === "takenOver" && (record.skipped?.last ?? 0) <= hole.last;
     const kept = reachesRun ? slots : within(slots, { first: 0, last: reached });
-    if (kept !== undefined) yield* skippedFrom(kept, from, record);
+    if (kept !== undefined) yield* skippedFrom({ ...slots, ...kept }, from);
   }
+}
+
+async function* skippedWithoutRecord(
+  { history, series, from }: Walk,
+  hole: NumberRange,
+  skipped: SlotRange | undefined,
+) {
+  if (skipped === undefined) return;
+  for (const slots of await history.explainedIn(series, hole, skipped)) yield* skippedFrom(slots, from);
 }
 
 /** Whether the hole starts with slots that lay outside all granted ranges, and so aren't a gap. */
@@ -247,9 +266,10 @@ function skippedBefore({ first, step }: Run, before: Run | undefined): SlotRange
   return { first: from, last: to - ((to - from) % step), step };
 }
 
-function* skippedFrom({ first, last, step }: SlotRange, from: number, passing?: AuditRecord): Generator<Stretch> {
+function* skippedFrom(slots: Explainable<AuditRecord>, from: number): Generator<Stretch> {
+  const { first, last, step, record: passing, explanation } = slots;
   const begin = first >= from ? first : first + Math.ceil((from - first) / step) * step;
-  if (begin <= last) yield { first: begin, last, step, state: "skipped", mark: undefined, passing };
+  if (begin <= last) yield { first: begin, last, step, state: "skipped", mark: undefined, passing, explanation };
 }
 
 function* partsWithin(stretches: readonly Stretch[], bounds: NumberRange): Generator<Stretch> {

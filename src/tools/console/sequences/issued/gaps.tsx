@@ -9,6 +9,7 @@ import { NumberLink } from "../../components/number-link.js";
 import { type Column, Table } from "../../components/table.js";
 import { callerName, capitalised, instant, pluralize } from "../../format.js";
 import { useLoaded, useShared } from "../../state.js";
+import { ExplainGap } from "./explain-gap.js";
 
 const SHOWN = 20;
 const RESERVED_MAX = 1000;
@@ -54,8 +55,12 @@ export function Gaps({ prefix }: { readonly prefix: string }) {
     {
       title: "Actions",
       cell: (gap) =>
-        gap.state === "reserved" &&
-        maySettle(gap) && <Reserved prefix={prefix} id={gap.message_id} numbers={reservedWith(gap)} />,
+        gap.state === "skipped" ? (
+          <ExplainGap prefix={prefix} gap={gap} />
+        ) : (
+          gap.state === "reserved" &&
+          maySettle(gap) && <Reserved prefix={prefix} id={gap.message_id} numbers={reservedWith(gap)} />
+        ),
     },
   ];
   return (

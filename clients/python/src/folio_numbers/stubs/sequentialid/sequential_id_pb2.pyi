@@ -433,13 +433,38 @@ class Event(_message.Message):
     time: str
     def __init__(self, message_id: _Optional[str] = ..., kind: _Optional[str] = ..., prefix: _Optional[str] = ..., time: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., correlation_id: _Optional[str] = ..., request_id: _Optional[str] = ..., period: _Optional[str] = ..., epoch: _Optional[int] = ..., scope_key: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., count: _Optional[int] = ..., ranges: _Optional[_Iterable[_Union[CounterRange, _Mapping]]] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., document_ref: _Optional[str] = ..., document_date: _Optional[str] = ..., details: _Optional[_Mapping[str, str]] = ..., numbers: _Optional[_Iterable[_Union[Number, _Mapping]]] = ..., cursor: _Optional[str] = ...) -> None: ...
 
+class ExplainGapRequest(_message.Message):
+    __slots__ = ["client_id", "correlation_id", "epoch", "first_counter", "generated_by", "last_counter", "period", "prefix", "reason", "scope_key"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    FIRST_COUNTER_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    LAST_COUNTER_FIELD_NUMBER: _ClassVar[int]
+    PERIOD_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    SCOPE_KEY_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    correlation_id: str
+    epoch: int
+    first_counter: int
+    generated_by: str
+    last_counter: int
+    period: str
+    prefix: str
+    reason: str
+    scope_key: str
+    def __init__(self, prefix: _Optional[str] = ..., reason: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., period: _Optional[str] = ..., scope_key: _Optional[str] = ..., epoch: _Optional[int] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+
 class ExplainRequest(_message.Message):
-    __slots__ = ["client_id", "correlation_id", "document_ref", "full_number", "generated_by", "message_id", "prefix", "reason"]
+    __slots__ = ["client_id", "correlation_id", "document_ref", "full_number", "generated_by", "last_full_number", "message_id", "prefix", "reason"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    LAST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
@@ -448,10 +473,11 @@ class ExplainRequest(_message.Message):
     document_ref: str
     full_number: str
     generated_by: str
+    last_full_number: str
     message_id: str
     prefix: str
     reason: str
-    def __init__(self, prefix: _Optional[str] = ..., reason: _Optional[str] = ..., document_ref: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., full_number: _Optional[str] = ..., message_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., reason: _Optional[str] = ..., document_ref: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., full_number: _Optional[str] = ..., message_id: _Optional[str] = ..., last_full_number: _Optional[str] = ...) -> None: ...
 
 class ExplainResponse(_message.Message):
     __slots__ = ["message_id"]

@@ -159,6 +159,11 @@ class SequentialIDServiceStub(object):
                 request_serializer=sequentialid_dot_sequential__id__pb2.ExplainRequest.SerializeToString,
                 response_deserializer=sequentialid_dot_sequential__id__pb2.ExplainResponse.FromString,
                 )
+        self.ExplainGap = channel.unary_unary(
+                '/sequentialid.SequentialIDService/ExplainGap',
+                request_serializer=sequentialid_dot_sequential__id__pb2.ExplainGapRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.ExplainResponse.FromString,
+                )
         self.CorrectDate = channel.unary_unary(
                 '/sequentialid.SequentialIDService/CorrectDate',
                 request_serializer=sequentialid_dot_sequential__id__pb2.CorrectDateRequest.SerializeToString,
@@ -414,6 +419,13 @@ class SequentialIDServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ExplainGap(self, request, context):
+        """Gives skipped numbers a new reason. They are named by their counters, as in the list of gaps.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def CorrectDate(self, request, context):
         """Corrects a document's date, in an open period and within its number's series (operators). Repeating it changes nothing.
         """
@@ -621,6 +633,11 @@ def add_SequentialIDServiceServicer_to_server(servicer, server):
             'Explain': grpc.unary_unary_rpc_method_handler(
                     servicer.Explain,
                     request_deserializer=sequentialid_dot_sequential__id__pb2.ExplainRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.ExplainResponse.SerializeToString,
+            ),
+            'ExplainGap': grpc.unary_unary_rpc_method_handler(
+                    servicer.ExplainGap,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.ExplainGapRequest.FromString,
                     response_serializer=sequentialid_dot_sequential__id__pb2.ExplainResponse.SerializeToString,
             ),
             'CorrectDate': grpc.unary_unary_rpc_method_handler(
@@ -1162,6 +1179,23 @@ class SequentialIDService(object):
             metadata=None):
         return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/Explain',
             sequentialid_dot_sequential__id__pb2.ExplainRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.ExplainResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ExplainGap(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/ExplainGap',
+            sequentialid_dot_sequential__id__pb2.ExplainGapRequest.SerializeToString,
             sequentialid_dot_sequential__id__pb2.ExplainResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
