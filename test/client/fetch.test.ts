@@ -101,7 +101,7 @@ function numberSteps(prefix: string, documentDate: string): Step[] {
     [(folio) => folio.endSkipping({ reason }), { wasSkipping: false }],
     [(folio) => folio.reset(prefix, 20_000, { reason }), { oldValue: 10_009, newValue: 20_000 }],
     [
-      (folio) => folio.explainGap(prefix, { reason, firstCounter: 15_000, lastCounter: 15_009 }),
+      (folio) => folio.explainGap(prefix, { reason, firstCounter: 10_010, lastCounter: 20_000 }),
       { messageId: "string" },
     ],
     [(folio) => folio.explainGap(prefix, { reason, firstCounter: 1 }), { code: "NOT_FOUND", field: "first_counter" }],

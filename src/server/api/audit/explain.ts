@@ -8,7 +8,6 @@ import { documentOf } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
-import { normalized } from "../numbers/resolve-number.js";
 import {
   counterField,
   fullNumberField,
@@ -119,7 +118,7 @@ export const EXPLAIN_GAP = defineEndpoint({
     const { prefix, reason, first_counter: first, last_counter: last = first } = request;
     const series = {
       period: request.period ?? "",
-      scopeKey: normalized(request.scope_key ?? ""),
+      scopeKey: request.scope_key ?? "",
       epoch: request.epoch,
     };
     const about = await findGap(

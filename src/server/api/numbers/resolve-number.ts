@@ -141,16 +141,18 @@ async function whyNeverDrawn(given: NumberFields, backend: NumberReader): Promis
 async function explainingCommand(given: NumberFields, backend: NumberReader): Promise<string | undefined> {
   const { prefix = "", counter = 0, full_number: fullNumber } = given;
   const { definition } = await queryExisting(backend, readDefinition, { prefix }, "local");
-  const scopeKey = normalized(scopeKeyOf(definition.scope, requestScope(given)));
+  const { site, partition, documentType } = requestScope(given);
+  const scope = { site: normalized(site), partition: normalized(partition), documentType: normalized(documentType) };
+  const scopeKey = scopeKeyOf(definition.scope, scope);
   const number = fullNumber ?? { counter, period: given.period || undefined, scopeKey, epoch: undefined };
   const [slot] = (await queryExisting(backend, findSkippedSlots, { prefix, number }, "local")).slots;
   if (slot === undefined) return undefined;
   if (fullNumber !== undefined) return folioCommand("explain", [prefix, fullNumber], "--reason TEXT");
-  const site = scopeKey.slice(`${definition.scope}=`.length);
+  const value = scopeKey.slice(`${definition.scope}=`.length);
   const options = [
     `--counter ${counter}`,
     slot.period && `--period ${slot.period}`,
-    scopeKey && `--${definition.scope.replace("_", "-")}=${shellWord(site)}`,
+    scopeKey && `--${definition.scope.replace("_", "-")}=${shellWord(value)}`,
     "--reason TEXT",
   ];
   return folioCommand("explain", [prefix], options.filter(Boolean).join(" "));
