@@ -126,7 +126,7 @@ function bookkeepingSteps(prefix: string, month: string): Step[] {
     [(folio) => folio.getConfig("NONE"), undefined],
     [(folio) => folio.closePeriod(prefix, month, { mode: "soft", reason }), { period: month, mode: "soft" }],
     [(folio) => folio.closings(prefix), [{ mode: "soft" }]],
-    [(folio) => folio.audit({ prefix, fromTime: "2020-01-01T00:00:00Z" }), { records: Array(18).fill({ prefix }) }],
+    [(folio) => folio.audit({ prefix, fromTime: "2020-01-01T00:00:00Z" }), { records: Array(19).fill({ prefix }) }],
     [(folio) => folio.audit({ newestFirst: true, limit: 1 }), { records: [{ kind: "periodClosed" }] }],
     [(folio) => folio.checkpoints({ prefix }), { checkpoints: [{ prefix }] }],
     [(folio) => folio.health(), { serving: true }],

@@ -1,7 +1,7 @@
 import { folioCommand, shellWord } from "../../../lib/shell-word.js";
 import { civilFromDays } from "../../../sequence/definition/civil-date.js";
 import { localDate, periodOf, periodStartDays, scopeKeyOf } from "../../../sequence/public/definitions.js";
-import { withPlainBlanks } from "../../../sequence/public/names.js";
+import { normalForms, normalizedScope, withPlainBlanks } from "../../../sequence/public/names.js";
 import {
   type Counter,
   type FoundNumber,
@@ -141,9 +141,8 @@ async function whyNeverDrawn(given: NumberFields, backend: NumberReader): Promis
 async function explainingCommand(given: NumberFields, backend: NumberReader): Promise<string | undefined> {
   const { prefix = "", counter = 0, full_number: fullNumber } = given;
   const { definition } = await queryExisting(backend, readDefinition, { prefix }, "local");
-  const { site, partition, documentType } = requestScope(given);
-  const scope = { site: normalized(site), partition: normalized(partition), documentType: normalized(documentType) };
-  const scopeKey = scopeKeyOf(definition.scope, scope);
+  const scope = requestScope(given);
+  const scopeKey = scopeKeyOf(definition.scope, normalizedScope({ scope, ...normalForms(scope, "") }));
   const number = fullNumber ?? { counter, period: given.period || undefined, scopeKey, epoch: undefined };
   const [slot] = (await queryExisting(backend, findSkippedSlots, { prefix, number }, "local")).slots;
   if (slot === undefined) return undefined;

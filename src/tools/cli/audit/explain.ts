@@ -1,6 +1,6 @@
 import { FolioError } from "../../../client/error.js";
 import { scopeKeyOf } from "../../../sequence/public/definitions.js";
-import { withPlainBlanks } from "../../../sequence/public/names.js";
+import { normalForms, normalizedScope } from "../../../sequence/public/names.js";
 import type { Api } from "../../api-calls/calls.js";
 import { parseDefinition, readConfig } from "../../api-calls/format-history.js";
 import { addServerOptions, connect } from "../base/connection.js";
@@ -105,8 +105,7 @@ async function seriesFields(client: Api, prefix: string, options: Options) {
   const { scope } = parseDefinition(prefix, await readConfig(client, prefix));
   const given = (await withDates(prefix, options)).period;
   const period = given ?? (await client.call("getStatus", { prefix, ...scopeFields(options) })).period;
-  // The list has each site as a draw stored it: normalized, and without surrounding spaces.
-  const stored = (text: string) => withPlainBlanks(text.normalize("NFC"));
-  const values = { site: stored(site), partition: stored(partition), documentType: stored(documentType) };
+  const typed = { site, partition, documentType };
+  const values = normalizedScope({ scope: typed, ...normalForms(typed, "") });
   return { period, scope_key: scopeKeyOf(scope, values), epoch };
 }
