@@ -33,6 +33,7 @@ const MINIMAL: Readonly<Record<string, object>> = {
   "/api/v1/import/{prefix}": { numbers: [{ full_number: "SG000001" }], reason: "old system" },
   "/api/v1/import/{prefix}/give-up": { last_full_number: "SG000009", reason: "a typo" },
   "/api/v1/dates/{prefix}": { full_number: "SG000001", document_date: "2026-11-30", reason: "misdated" },
+  "/api/v1/gaps/{prefix}": { first_counter: 3, reason: "spoilt" },
   "/api/v1/cluster/settings": { auto_create: false, reason: "typos" },
 };
 
@@ -47,6 +48,7 @@ t.test("null is treated as omitted for every optional body field", async (t) => 
   world.configured("SG", {});
   world.configured("SHARED", { perTenant: true });
   world.apply(importing("SG", 1, { ends: [{ counter: 9, scope: NOWHERE, documentDate: "" }] }));
+  world.reset("SG", 20);
   const body = await inlinedOpenApi(app);
   const paths = body["paths"] as Readonly<Record<string, { readonly post?: Operation }>>;
   const routes = Object.entries(paths).filter(([path, { post }]) => {

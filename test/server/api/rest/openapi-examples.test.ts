@@ -59,8 +59,8 @@ t.test("the OpenAPI security requirements show which key each route needs", asyn
   );
 });
 
-/** These examples get a 404, because they can't name an existing reservation or unfinished import. */
-const UNKNOWN = ["confirmReservation", "releaseReservation", "giveUpImport"];
+/** These examples get a 404, because they can't name an existing reservation, unfinished import or gap. */
+const UNKNOWN = ["confirmReservation", "releaseReservation", "giveUpImport", "explainGap"];
 
 /** Creates the sequences, numbers and key that the examples refer to. */
 async function drawSome(app: RestApp): Promise<void> {
