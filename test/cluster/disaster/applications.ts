@@ -69,14 +69,19 @@ export class Applications {
 
   /**
    * Call this once the cluster is down.
-   * @returns a function that asserts that both callers are told of the pause, and that nobody has got a number since
+   * @returns a function that asserts that both callers are told of the pause, and that nobody has got a number since.
+   * With a prefix, it leaves out the table's other sequences
    */
-  async expectPause(): Promise<(when: string) => Promise<void>> {
+  async expectPause(): Promise<(when: string, prefix?: "INV") => Promise<void>> {
     await this.sell();
-    const before = await this.numbers();
-    return async (when) => {
+    const before = { all: await this.numbers(), INV: await this.numbers("INV") };
+    return async (when, prefix) => {
       await Promise.all(this.callers.map((caller) => caller.untilAnswered()));
-      this.#t.same(await this.numbers(), before, `nothing is drawn ${when}, and the callers are told why`);
+      this.#t.same(
+        await this.numbers(prefix),
+        before[prefix ?? "all"],
+        `nothing is drawn ${when}, and the callers are told why`,
+      );
     };
   }
 

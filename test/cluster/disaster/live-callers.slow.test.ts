@@ -7,7 +7,7 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 import { folio } from "../../tools/cli/harness/command-line.js";
 import { cliEntry } from "../harness/folio-cluster.js";
 import { ADMIN_KEY, HOST, realClusterIn } from "../harness/real-cluster.js";
-import { fetch, once, until } from "../harness/wait.js";
+import { fetch, until } from "../harness/wait.js";
 import { Applications } from "./applications.js";
 
 // Nobody stops a client here, or takes its key away: only the pause keeps numbers from being drawn.
@@ -35,11 +35,8 @@ async function startCompany(t: Test, settings: Readonly<Record<string, string>> 
   const database = await postgres(t);
   const grpc = cluster.ids.map((id) => cluster.grpc(id));
   const applications = await Applications.start(t, { rest, grpc, apiKey: CLIENT_KEY, deadlineMs: 4000 }, database);
-  const startNumberRows = () => {
-    const env = { ...process.env, ...environmentOf(database), FOLIO_SERVER: rest.join(), FOLIO_API_KEY: CLIENT_KEY };
-    return spawn(process.execPath, [cliEntry, "number-rows", "invoices"], { env, stdio: "ignore" });
-  };
-  let numberRows = startNumberRows();
+  const env = { ...process.env, ...environmentOf(database), FOLIO_SERVER: rest.join(), FOLIO_API_KEY: CLIENT_KEY };
+  const numberRows = spawn(process.execPath, [cliEntry, "number-rows", "invoices"], { env, stdio: "ignore" });
   t.teardown(() => numberRows.kill("SIGKILL"));
   await applications.sell("CN");
   await Promise.all([applications.allGoOn(), applications.untilNumbered("CN")]);
@@ -51,11 +48,6 @@ async function startCompany(t: Test, settings: Readonly<Record<string, string>> 
     asAdministrator,
     folderOf: (id: number) => join(dataDir, `node-${id}`),
     order: (id: number) => post(id, "orders", { user_id: 1, product_id: "LAMP", quantity: 1, total_price: 39.9 }),
-    async restartNumberRows(): Promise<void> {
-      numberRows.kill("SIGTERM");
-      await once(numberRows, "exit");
-      numberRows = startNumberRows();
-    },
   };
 }
 
@@ -85,13 +77,12 @@ async function startAndFinish(t: Test, company: Company): Promise<void> {
   const finish = (...lists: string[]) =>
     asAdministrator("finish-restore", ...lists.map((list) => join(folder, list)), "--yes");
   t.match(await finish("billing.csv"), { code: 4 }, "one application's list isn't enough");
-  await checkPause("after that attempt");
+  await applications.untilNumbered("CN");
+  await checkPause("from INV after that attempt, which only resumed CN", "INV");
   t.match(await finish("billing.csv", "callers.csv"), { code: 0 });
 
-  await Promise.all([applications.callersGoOn(), applications.untilNumbered("CN")]);
-  t.pass("the callers go on by themselves, and so does number-rows in a sequence that lost nothing");
-  await company.restartNumberRows();
   await applications.allGoOn();
+  t.pass("the callers and number-rows go on by themselves");
   const { status, text } = await order(2);
   t.equal(status, 201, "the shop takes orders again");
   await applications.stopAndCheck(JSON.parse(text).invoice_number);
