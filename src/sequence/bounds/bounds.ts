@@ -28,7 +28,7 @@ export {
   rejectsImportsAboveCounter,
   type UnfinishedImport,
 } from "./list-ends.js";
-export { followChange, followCounter, pauseNewSequence, pauseSequence, resumeSequence } from "./pause.js";
+export { distanceAhead, followChange, followCounter, pauseNewSequence, pauseSequence, resumeSequence } from "./pause.js";
 export {
   firstFresh,
   firstSlot,

@@ -1,17 +1,18 @@
 import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil, YEAR_MAX } from "../definition/civil-date.js";
 import { daysOfSeries } from "../definition/closed-periods.js";
-import type { Definition } from "../definition/definition.js";
+import { type Definition, isSameValue } from "../definition/definition.js";
 import { countUngranted } from "../definition/ranges.js";
 import { localDate } from "../definition/time-zone.js";
 import { isSameForm } from "../definition-checks/uniqueness.js";
 import { reaches } from "../draws/select-series.js";
 import { BEFORE_ALL_DAYS, type CarriedCounter, NOTHING_ISSUED, type Sequence } from "../state/ledger.js";
-import { currentCounter, type DeferredSkip, NO_FLOOR, type SeriesRef } from "../state/series.js";
+import { currentCounter, type DeferredSkip, NO_FLOOR, type Series, type SeriesRef } from "../state/series.js";
 import { identityText } from "../state/series-identity.js";
 import type { SequencePause, SequenceState } from "../state/state.js";
-import { appendCarried } from "./carried-counters.js";
+import { appendCarried, carriedCounter } from "./carried-counters.js";
 import { deferredSkipOf, distanceEnd, putDeferredSkip } from "./deferred-skips.js";
+import type { SeriesLookup } from "./position.js";
 import { recordSkip } from "./restored-counters.js";
 import { pauseOf } from "./since-restore.js";
 
@@ -26,14 +27,29 @@ import { pauseOf } from "./since-restore.js";
 const LAST_DAY = daysFromCivil({ year: YEAR_MAX, month: 12, day: 31 });
 const NOTHING_TO_SKIP: SequencePause = { highest: NOTHING_ISSUED, latestDay: BEFORE_ALL_DAYS, gap: 0 };
 
-/** Pauses a sequence, and leaves skips to these series' next draws. A lost sequence only gets the skips. */
+/** Where the safety distance ends that a resumed sequence's series has yet to pass; NO_FLOOR if there is none. */
+export function distanceAhead(
+  state: SequenceState,
+  sequence: Sequence,
+  { date, period, scopeKey }: SeriesLookup["place"],
+  series: Series | undefined,
+): number {
+  const { ledger } = sequence;
+  if (pauseOf(state, ledger.prefix) !== undefined) return NO_FLOOR;
+  const skip = deferredSkipOf(state, { prefix: ledger.prefix, period, scopeKey }, series);
+  const lost = { ...ledger, carried: ledger.carried.filter(({ isLost }) => isLost) };
+  const carried = carriedCounter({ ...sequence, ledger: lost }, series, date);
+  return Math.max(skip?.last ?? NO_FLOOR, carried > (series?.guard ?? NO_FLOOR) ? carried : NO_FLOOR);
+}
+
+/** Pauses a sequence, and leaves skips to these series' next draws. A lost sequence gets both when it is created again. */
 export function pauseSequence(
   state: SequenceState,
   prefix: string,
   counters: readonly (Omit<SeriesRef, "prefix"> & Omit<DeferredSkip, "since">)[],
   since: number,
 ): void {
-  if (state.sequence(prefix) !== undefined) state.pauses.put(prefix, state.pauses.of(prefix) ?? NOTHING_TO_SKIP);
+  state.pauses.put(prefix, state.pauses.of(prefix) ?? NOTHING_TO_SKIP);
   for (const { period, scopeKey, last, issued } of counters) {
     extendSkip(state, { prefix, period, scopeKey }, { since, last, issued });
   }
@@ -41,7 +57,10 @@ export function pauseSequence(
 
 /** A sequence that is created during the pause may be a lost one, so it waits for its lists too. */
 export function pauseNewSequence(state: SequenceState, prefix: string): void {
-  if (state.restore()?.pause !== undefined) state.pauses.put(prefix, NOTHING_TO_SKIP);
+  const { distance } = state.restore()?.pause ?? {};
+  if (distance === undefined) return;
+  const known = state.pauses.of(prefix) ?? NOTHING_TO_SKIP;
+  state.pauses.put(prefix, { ...known, gap: known.highest === NOTHING_ISSUED ? 0 : distance });
 }
 
 /** Makes the safety distance follow a paused series' counter, after an import or a reset has moved that. */
@@ -63,7 +82,12 @@ function extendSkip(state: SequenceState, name: SeriesRef, wanted: DeferredSkip)
   const skip = { since, last: Math.max(last, wanted.last, NO_FLOOR), issued: Math.max(issued, wanted.issued) };
   putDeferredSkip(state, name, series, skip);
   const [definition, pause] = [state.sequence(prefix)?.definition, state.pauses.of(prefix)];
-  if (definition === undefined || pause === undefined || !reaches(definition, period, scopeKey)) return;
+  if (pause === undefined) return;
+  if (definition === undefined) {
+    state.pauses.put(prefix, { ...pause, highest: Math.max(pause.highest, skip.last), latestDay: LAST_DAY });
+    return;
+  }
+  if (!reaches(definition, period, scopeKey)) return;
   const highest = Math.min(skip.last, definition.maximum);
   state.pauses.put(prefix, {
     highest: Math.max(pause.highest, highest),
@@ -82,32 +106,59 @@ function countSlots({ step, ranges }: Definition, counter: number, last: number)
 /**
  * Follows a paused sequence's change of definition, which may repeat a lost one.
  *
- * The series of a new reset rule or scope have no deferred skips, but lost draws may have used them, and have begun
- * above any counter of the sequence. So they continue above the highest deferred skip, as a carried counter.
+ * A new reset rule or scope has series without deferred skips, and a new format may raise a series above its skip. Lost
+ * draws may have followed, and have begun above any counter of the sequence. So all series continue above the distance
+ * after the highest one, as a carried counter.
  * @param generation that of the ledger's floor before the change
  */
 export function followChange(
   state: SequenceState,
-  { definition, ledger }: Sequence,
+  sequence: Sequence,
   { before, generation }: { readonly before: Definition; readonly generation: number },
   context: CommandContext,
 ): void {
-  const { prefix, ranges, zoneTransitions, version } = definition;
-  // A sequence with ranges has only one series, and its lost draws may have come from a range that is new here.
-  const onlySeries = { prefix, period: "", scopeKey: "" };
-  if (ranges.length > 0 && deferredSkipOf(state, onlySeries, state.series(prefix, "", "")) !== undefined) {
-    followCounter(state, onlySeries, context);
-  }
-  const pause = pauseOf(state, prefix);
-  if (pause === undefined || pause.highest === NOTHING_ISSUED || isSameForm(definition, before)) return;
-  if (identityText(definition) === identityText(before) && ledger.floor.counter === NO_FLOOR) return;
+  const { definition, ledger } = sequence;
+  const { prefix, zoneTransitions, version } = definition;
+  followRanges(state, definition, before, context);
+  const [pause, distance] = [pauseOf(state, prefix), state.restore()?.pause?.distance];
+  if (pause === undefined || distance === undefined || isSameForm(definition, before)) return;
+  const resets = ledger.carried.filter(({ isLost, isDormant }) => !isLost && !isDormant);
+  const mayRaise = ledger.floor.counter !== NO_FLOOR || resets.length > 0;
+  if (identityText(definition) === identityText(before) && !mayRaise) return;
+  const known = Math.max(ledger.highest, ...resets.map(({ counter }) => counter));
+  const end = known === NOTHING_ISSUED ? known : distanceEnd(definition, known, distance, context.time);
+  const highest = Math.max(pause.highest, Math.min(end, definition.maximum));
+  if (highest === NOTHING_ISSUED) return;
   const today = daysFromCivil(localDate(context.time, zoneTransitions));
-  const lastDay = Math.min(pause.latestDay, Math.max(today, (ledger.unskipped ?? ledger).latestDay));
-  const lost = { counter: pause.highest, firstDay: BEFORE_ALL_DAYS, lastDay, isLost: true };
+  const lastDay = Math.max(today, (ledger.unskipped ?? ledger).latestDay);
+  const lost = { counter: highest, firstDay: BEFORE_ALL_DAYS, lastDay, isLost: true };
   ledger.carried = appendCarried(ledger.carried, [lost], "", version);
   // Reports only look for jumps in a sequence whose floor has a new generation.
   if (ledger.floor.generation <= generation) ledger.floor = { ...ledger.floor, generation: generation + 1 };
-  state.pauses.put(prefix, { ...pause, gap: Math.max(pause.gap, countSlots(definition, 0, pause.highest)) });
+  state.putLedger(sequence);
+  const gap = Math.max(pause.gap, countSlots(definition, 0, highest));
+  state.pauses.put(prefix, { highest, latestDay: Math.max(pause.latestDay, lastDay), gap });
+}
+
+/**
+ * A lost change of the ranges may have come at any point of the deferred skip, and taken the draws to another range. So
+ * the distance is counted again from the skip's end, unless the change only concerns later ranges.
+ */
+function followRanges(
+  state: SequenceState,
+  next: Definition,
+  before: Definition,
+  { index, time }: CommandContext,
+): void {
+  const { prefix } = next;
+  // A sequence with ranges has only one series.
+  const name = { prefix, period: "", scopeKey: "" };
+  const distance = pauseOf(state, prefix) && state.restore()?.pause?.distance;
+  const { last } = deferredSkipOf(state, name, state.series(prefix, "", "")) ?? {};
+  if (distance === undefined || last === undefined || isSameValue(before.ranges, next.ranges)) return;
+  const reached = ({ ranges }: Definition) => ranges.filter(({ start }) => start <= last);
+  if (before.ranges.length > 0 && last <= before.maximum && isSameValue(reached(before), reached(next))) return;
+  extendSkip(state, name, { since: index, last: distanceEnd(next, last, distance, time), issued: NO_FLOOR });
 }
 
 /**
@@ -116,14 +167,15 @@ export function followChange(
  */
 export function resumeSequence(
   state: SequenceState,
-  { ledger }: Sequence,
+  { definition, ledger }: Sequence,
   pause: SequencePause,
   { isComplete, index }: { readonly isComplete: boolean; readonly index: number },
 ): void {
   state.pauses.put(ledger.prefix, undefined);
   if (!isComplete) {
     // The skips count as issued from now on, so that no later change of the definition can go back below them.
-    if (pause.highest !== NOTHING_ISSUED) recordSkip(state, ledger, { last: pause.highest, day: pause.latestDay });
+    const last = Math.min(pause.highest, definition.maximum);
+    if (last !== NOTHING_ISSUED) recordSkip(state, ledger, { last, day: pause.latestDay });
     return;
   }
   const withoutLost = (carried: readonly CarriedCounter[]) => carried.filter(({ isLost }) => isLost !== true);

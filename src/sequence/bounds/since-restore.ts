@@ -11,7 +11,7 @@ export function isPaused(state: SequenceState, prefix: string): boolean {
   return state.pauses.of(prefix) !== undefined || state.sequence(prefix) === undefined;
 }
 
-/** The pause of a sequence that can resume on its own; undefined if it has resumed, or doesn't exist. */
+/** The pause of a sequence that can resume on its own; undefined if it has resumed, or no restore knows it. */
 export function pauseOf(state: SequenceState, prefix: string): SequencePause | undefined {
   return state.restore()?.pause && state.pauses.of(prefix);
 }

@@ -40,7 +40,7 @@ import type { Provenance } from "../state/provenance.js";
 import { NO_FLOOR } from "../state/series.js";
 import { identityText } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
-import { localName } from "../tenants.js";
+import { localName, tenantOf } from "../tenants.js";
 
 /** Creates a sequence or changes its definition. */
 export interface Configure {
@@ -136,11 +136,7 @@ function define(
     // After a restore, the series skips its safety distance again if the granted ranges change.
     if (!isSameValue(before.ranges, next.ranges)) addSkipPoints(state, before, next, context);
   }
-  if (sequence === undefined) {
-    // Lets a later draw from "inv" be rejected as a typo of "INV".
-    state.indexLetterCase(prefix);
-    pauseNewSequence(state, prefix);
-  }
+  if (sequence === undefined) noteCreation(state, target, before, context);
   if (isNewFormat) state.putFormatChange(next);
   if (command.allowsOverlap === true) {
     target.ledger.overlapAllowedIndex = context.index;
@@ -188,6 +184,17 @@ function knownChange(change: DefinitionChange, rules: Rules): DefinitionChange {
   const tooNew = settingsOf(change).filter((name) => !supports(rules, settingNeeds(name)));
   if (tooNew.length === 0) return change;
   return Object.fromEntries(Object.entries(change).filter(([name]) => !tooNew.some((other) => other === name)));
+}
+
+/** @param initial the definition that the sequence would have got without the command */
+function noteCreation(state: SequenceState, sequence: Sequence, initial: Definition, context: CommandContext): void {
+  const { prefix, floor } = sequence.ledger;
+  // Lets a later draw from "inv" be rejected as a typo of "INV".
+  state.indexLetterCase(prefix);
+  pauseNewSequence(state, prefix);
+  // A lost tenant may have drawn with the shared definition before it got its own.
+  if (tenantOf(prefix) !== "")
+    followChange(state, sequence, { before: initial, generation: floor.generation }, context);
 }
 
 /** Like `amend`, and carries over the counters that resets have moved (bounds/carry-over.ts). */

@@ -1,6 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import {
   deferredSkipOf,
+  distanceAhead,
   followCounter,
   forgetEnd,
   goBelowCarried,
@@ -135,16 +136,19 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const isFormatNew = mayStartAnew(ledger, found, reset, textFloor(state, sequence, target, found));
   const plan = planMove(state, target, position, { newValue, force, isFormatNew });
   if (isRefused(plan)) return plan;
+  const distance = distanceAhead(state, sequence, place, found);
   const violation =
     profiledResetRefusal(definition, found, plan) ??
     repeatRefusal(state, reset, { ...place, found }) ??
-    distanceRefusal(state, reset, target, found);
+    distanceRefusal(ledger, reset, distance);
   if (violation !== undefined) return violation;
   if (state.sequence(prefix) === undefined) createSequence(state, sequence);
   const series = openSeries(state, sequence, place, position, !plan.newEpoch);
   giveUpList(state, series, reset);
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealRun(series, run));
+  // The lost draws had an earlier format, so a return to that must continue above the distance.
+  if (newValue < distance) supersedePastForms(ledger);
   indexReset(state, series, plan, context);
   waiveSkipIfForced(state, definition, series, plan, context.index);
   ledger.resetVersion = definition.version;
@@ -159,15 +163,8 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
  * Rejects a reset into the safety distance that a resumed sequence has yet to skip. A format that is new since then is
  * exempt, because no lost draw can have used it.
  */
-function distanceRefusal(
-  state: SequenceState,
-  { prefix, newValue, force }: Reset,
-  { sequence, place }: Target,
-  found: Series | undefined,
-): Refused | undefined {
-  const { last = NO_FLOOR } = deferredSkipOf(state, { prefix, ...place }, found) ?? {};
-  const isAllowed = force || pauseOf(state, prefix) !== undefined || sequence.ledger.form.highest === NOTHING_ISSUED;
-  if (isAllowed || newValue >= last) return undefined;
+function distanceRefusal({ form }: Ledger, { newValue, force }: Reset, last: number): Refused | undefined {
+  if (force || form.highest === NOTHING_ISSUED || newValue >= last) return undefined;
   return refused("CONFLICT", "newValue", "resetBelowDistance", { last, newValue });
 }
 
@@ -348,6 +345,10 @@ function startNewSeries(state: SequenceState, ledger: Ledger, series: Series, { 
   moveCounter(series, newValue, true, (run) => state.sealRun(series, run));
   series.keptEpochs = keptEpochs + 1;
   if (force) series.forcedEpoch = series.epoch;
+  supersedePastForms(ledger);
+}
+
+function supersedePastForms(ledger: Ledger): void {
   ledger.pastForms = ledger.pastForms.map((form) => ({ ...form, isSuperseded: true }));
 }
 

@@ -58,14 +58,14 @@ export async function candidateSeries(
     // `reaches` says whether the current definition can still draw in this period and scope.
     const isReachable = reaches(definition, period, scopeKey);
     candidates.push({ prefix, period, scopeKey, isKnown: true, isReachable });
-    if (!isReachable) continue;
-    scopeKeys.add(scopeKey);
-    known.add(nameOf(period, scopeKey));
+    // A site stays known after a change of the reset rule.
+    if (scopeValuesOf(scope, scopeKey) !== undefined) scopeKeys.add(scopeKey);
+    if (isReachable) known.add(nameOf(period, scopeKey));
   }
   for (const { period, scopeKey } of others) {
+    if (scopeValuesOf(scope, scopeKey) !== undefined) scopeKeys.add(scopeKey);
     if (known.has(nameOf(period, scopeKey)) || !reaches(definition, period, scopeKey)) continue;
     candidates.push({ prefix, period, scopeKey, isKnown: false, isReachable: true });
-    scopeKeys.add(scopeKey);
     known.add(nameOf(period, scopeKey));
   }
   for (const period of periodsIn(definition, window)) {

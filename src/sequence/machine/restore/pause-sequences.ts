@@ -1,6 +1,6 @@
 import { invariant } from "../../../lib/assert.js";
 import type { StateStore } from "../../../raft/machine.js";
-import { distanceEnd, firstSlot, openEnd } from "../../bounds/bounds.js";
+import { deferredSkipOf, distanceEnd, firstSlot, openEnd } from "../../bounds/bounds.js";
 import type { Command, Provenance } from "../../command.js";
 import type { PauseSequence } from "../../commands/restore.js";
 import { daysOfSeries, isHardClosed } from "../../definition/closed-periods.js";
@@ -215,13 +215,14 @@ function planSkips(
     if (definition.tenantRequired && !candidate.isKnown) continue;
     const { scope, position } = drawPosition(tables, candidate, window.to);
     const first = firstSlot(definition, position);
+    const listed = openEnd(tables, prefix, candidate, position.found);
+    // Unlike the pending skip, this doesn't stop at the maximum, which the lost data may have raised.
+    const deferred = deferredSkipOf(tables, candidate, position.found)?.last ?? NO_FLOOR;
     // In the lost data, the series may have skipped an earlier restore's distance or an unfinished import before it drew.
     const reached = Math.max(
       first === undefined ? Math.max(position.found?.current ?? NO_FLOOR, position.floor) : first - step,
       position.pending?.range?.last ?? Number.NEGATIVE_INFINITY,
-      ...[openEnd(tables, prefix, candidate, position.found), highestOf.get(counterId(candidate)) ?? NO_FLOOR].filter(
-        (counter) => counter !== NO_FLOOR,
-      ),
+      ...[listed, deferred, highestOf.get(counterId(candidate)) ?? NO_FLOOR].filter((counter) => counter !== NO_FLOOR),
     );
     // Old data can have a series for each spelling of a site, but draws only use the normalized one.
     const scopeKey = scopeKeyOf(definition.scope, normalizedScope({ scope, ...normalForms(scope, "") }));

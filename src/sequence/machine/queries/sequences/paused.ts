@@ -40,6 +40,8 @@ export async function listPaused(
     limit: Math.max(limit + 1, ROWS_PER_SCAN),
   })) {
     const prefix = prefixOfKey(key);
+    // A lost sequence can only resume once it has been created again.
+    if (tables.sequence(prefix) === undefined) continue;
     if (patterns?.some((pattern) => selects(pattern, prefix)) === false) continue;
     if (sequences.length === limit) return { distance, sequences, next: sequences.at(-1)?.prefix };
     sequences.push({ prefix, gap: StoredPause.decode(value).gap });
