@@ -38,8 +38,6 @@ const FROM: Readonly<Record<string, number>> = {
   "import-by-counter": 54,
   "old-maximum": 1,
   "current-formats": 1,
-  "known-series": 14,
-  "archive-ignored": 487,
   "clipped-distance": 150,
   "restored-pool": 25,
   "restored-release": 26,
@@ -62,7 +60,6 @@ const FROM: Readonly<Record<string, number>> = {
   "hidden-uuid": 13,
   "stale-date": 16,
   "forgotten-voids": 12,
-  "disaster-advice": 38,
   "disaster-unnamed": 3,
   "disaster-retry": 94,
   "disaster-expiry": 38,
@@ -99,6 +96,7 @@ const RARE = [
 function familyOf(bug: string): Family {
   if (bug.startsWith("range-")) return "ranges";
   if (bug.startsWith("disaster-")) return "restores";
+  if (bug.startsWith("pause-")) return "pauses";
   if (bug.startsWith("settings-")) return "settings";
   if (bug.startsWith("letters-")) return "letters";
   if (bug.startsWith("resets-")) return "resets";

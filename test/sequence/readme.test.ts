@@ -4,22 +4,10 @@ import * as stored from "../../src/generated/folio/sequence/v1/sequence.js";
 import type { Command, CommandResult } from "../../src/sequence/command.js";
 import { dayText } from "../../src/sequence/definition/closed-periods.js";
 import { decodeMarks } from "../../src/sequence/machine/codec/rows.js";
-import { pauseSequences } from "../../src/sequence/machine/restore/pause-sequences.js";
 import { buildPeriodReport, findPeriod } from "../../src/sequence/public/queries.js";
 import type { NumberRange } from "../../src/sequence/state/series.js";
-import type { OfflineNode } from "../../src/server/recovery/rebuild/offline-node.js";
-import {
-  batch,
-  configure,
-  draw,
-  fullNumbers,
-  importing,
-  NOBODY,
-  NumberingWorld,
-  release,
-  reset,
-  voided,
-} from "./world.js";
+import { END_SKIPPING, restore, resume } from "./restores.js";
+import { batch, configure, draw, fullNumbers, importing, NumberingWorld, release, reset, voided } from "./world.js";
 
 const LANE = "0123456789abcdef.1";
 
@@ -46,8 +34,9 @@ const TABLES: Readonly<Record<string, readonly [string, (row: Uint8Array) => str
   s: [
     "series",
     (row) => {
-      const { epoch, current, guard, segment } = stored.StoredSeries.decode(row);
-      return `epoch ${epoch}, current ${current}, guard ${guard}, ${segment ? `run ${span(segment)}` : "no run"}`;
+      const { epoch, current, guard, segment, deferredSkip } = stored.StoredSeries.decode(row);
+      const run = segment ? `run ${span(segment)}` : "no run";
+      return `epoch ${epoch}, current ${current}, guard ${guard}, ${run}${deferredSkip ? `, skip to ${deferredSkip.last}` : ""}`;
     },
   ],
   g: ["sealed run", (row) => span(stored.Segment.decode(row))],
@@ -78,7 +67,14 @@ const TABLES: Readonly<Record<string, readonly [string, (row: Uint8Array) => str
       return `turn ${newest?.turn} drew ${spans(ranges)}`;
     },
   ],
-  restore: ["restore", (row) => `distance ${stored.StoredRestore.decode(row).skips[0]?.distance}`],
+  paused: ["pause", (row) => `highest ${stored.StoredPause.decode(row).highest}`],
+  restore: [
+    "restore",
+    (row) => {
+      const { pause } = stored.StoredRestore.decode(row);
+      return pause === undefined ? "ended" : `distance ${pause.distance}`;
+    },
+  ],
 };
 
 /** The README leaves these out: the audit trail, earlier definitions, and bookkeeping. */
@@ -118,19 +114,6 @@ class Example {
     this.#shown = new Set(rows);
     this.#lines = [];
   }
-}
-
-/** Goes back to a backup, and runs the code of `folio restore`. */
-async function restore(world: NumberingWorld, backup: NumberingWorld, distance: number): Promise<void> {
-  await world.install(backup);
-  const node: Pick<OfflineNode, "machine" | "end" | "flush" | "run"> = {
-    machine: world.machine,
-    end: { index: world.index, term: 1 },
-    flush: () => world.flush(),
-    run: async (commands) => world.entry(commands).results,
-  };
-  const window = { from: world.time, to: world.time, now: world.time };
-  await pauseSequences(node as OfflineNode, world.state, { distance, provenance: NOBODY, reason: "restored", window });
 }
 
 async function reportedJumps(world: NumberingWorld): Promise<string> {
@@ -180,8 +163,14 @@ await t.test("the example in src/sequence/README.md shows what the rules return 
 
   await backup.install(world);
   example.apply("draw (not in the backup)", draw("INV"));
-  await restore(world, backup, 100);
+  await world.install(backup);
+  await restore(world, { distance: 100 });
   example.note(`${backup.index + 1}-${world.index}: restore with a distance of 100`, "ok");
+  await example.endBlock();
+  example.apply("import 14", importing("INV", 14, { expectedVersion: 3 }));
+  await example.endBlock();
+  example.apply("resume INV", resume("INV"));
+  example.apply("end the pause", END_SKIPPING);
   example.apply("draw", draw("INV"));
   await example.endBlock();
 

@@ -50,7 +50,7 @@ async function playSeeds(options: Options, print: (line: string) => void, { play
 }
 
 function familyOf(seed: number) {
-  if (seed % 8 === 6) return "restores";
+  if (seed % 8 === 6) return seed % 32 === 6 ? "restores" : "pauses";
   if (seed % 8 === 0) return "ranges";
   if (seed % 8 === 4) return "focused";
   if (seed % 8 === 5) return "letters";

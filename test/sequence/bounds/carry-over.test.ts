@@ -2,9 +2,11 @@ import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { listPendingSkips, tryDefinitions } from "../../../src/sequence/public/queries.js";
 import { ChangingSequence, PREFIX } from "../draws/changing-sequence.js";
+import { LAST_SKIPPING_LEVEL } from "../restores.js";
 import { batch, configure, DAY_MS, importing } from "../world.js";
 
 // Worked examples of src/sequence/bounds/carry-over.ts. change-properties.slow.test.ts has its general properties.
+// The restores here are those of 0.24.0, whose cluster is then upgraded while it skips. pause.test.ts has today's.
 
 type Action = (sequence: ChangingSequence) => unknown;
 
@@ -23,7 +25,13 @@ async function play(template: string, actions: readonly Action[], oldCount = 0):
   return sequence;
 }
 
-const restore: Action = (sequence) => sequence.restore(100);
+const restore: Action = async (sequence) => {
+  const { world } = sequence;
+  const { level } = world;
+  world.level = Math.min(level, LAST_SKIPPING_LEVEL);
+  await sequence.restore(100);
+  world.level = level;
+};
 const endSkipping: Action = (sequence) => sequence.endSkipping();
 const nextYear: Action = ({ world }) => {
   world.time += 365 * DAY_MS;

@@ -6,6 +6,7 @@ import type { CarriedCounter } from "../../../src/sequence/state/ledger.js";
 import { NO_FLOOR } from "../../../src/sequence/state/series.js";
 import { scopeKeyOf } from "../../../src/sequence/state/series-identity.js";
 import { ChangingSequence, PREFIX, scopeOf } from "../draws/changing-sequence.js";
+import { resume } from "../restores.js";
 import { importing } from "../world.js";
 
 const FORMATS = { A: "A-{SITE}-{SEQ}", B: "B-{SITE}-{SEQ}", C: "C-{SITE}-{SEQ}" };
@@ -48,13 +49,13 @@ class Example {
     this.note(`import ${counter} of ${counter}-${last} for ${site}`, kind === "takenOver" ? "ok" : "rejected");
   }
 
-  /** Ends a block with the ledger's bounds, and with what `locate` finds for a draw at this site. */
-  endBlock(site: string): void {
+  /** Ends a block with the ledger's bounds, and with what `locate` finds for a draw at these sites. */
+  endBlock(...sites: string[]): void {
     const { carried, lastUse } = this.#stored.ledger;
     const rows = [
       ...carried.map((one) => ["carried", this.#describe(one)]),
       ...(lastUse ? [["last use", `format ${this.#formatOf(lastUse.version)}`]] : []),
-      [`locate ${site}`, this.#locate(site)],
+      ...sites.map((site) => [`locate ${site}`, this.#locate(site)]),
     ];
     this.blocks.push([...this.#lines, "", ...rows.map(([name = "", text]) => name.padEnd(14) + text), ""].join("\n"));
     this.#lines = [];
@@ -65,9 +66,10 @@ class Example {
     return template.charAt(0);
   }
 
-  #describe({ counter, tiedTo, isDormant }: CarriedCounter): string {
+  #describe({ counter, tiedTo, isDormant, isLost }: CarriedCounter): string {
     const formats = [...new Set(tiedTo?.versions.map((version) => this.#formatOf(version)))].sort();
-    return [counter, tiedTo && `tied to ${formats.join(" and ")}`, isDormant && "dormant"].filter(Boolean).join(", ");
+    const notes = [tiedTo && `tied to ${formats.join(" and ")}`, isDormant && "dormant", isLost && "for lost draws"];
+    return [counter, ...notes].filter(Boolean).join(", ");
   }
 
   #locate(site: string): string {
@@ -110,19 +112,24 @@ await t.test("the example in src/sequence/bounds/README.md shows what the rules 
   example.draw("MUC");
   await sequence.restore(100);
   example.note("restore with a distance of 100", "ok");
-  example.draw("HAM");
-  example.endBlock("KIE");
+  example.endBlock("HAM", "KIE");
 
   await example.change("go back to one counter for all sites", { scope: "global" });
   example.endBlock("BER");
 
-  example.draw("BER");
-  sequence.endSkipping();
-  example.note("end the skipping", "ok");
-  example.draw("BER");
-  example.endBlock("BER");
+  const other = new Example(await sequence.copy());
+  t.teardown(() => other.sequence.world.state.close());
+  for (const [one, isComplete] of [
+    [example, false],
+    [other, true],
+  ] as const) {
+    one.sequence.world.apply(resume(PREFIX, isComplete));
+    one.note(isComplete ? "resume with complete lists" : "resume", "ok");
+    one.draw("BER");
+    one.endBlock("BER");
+  }
 
   const readme = readFileSync(new URL("../../../../src/sequence/bounds/README.md", import.meta.url), "utf8");
   const shown = [...readme.matchAll(/^```text\n(.*?)^```$/gms)].map(([, block]) => block);
-  t.same(shown, example.blocks);
+  t.same(shown, [...example.blocks, ...other.blocks]);
 });

@@ -1,6 +1,6 @@
 /**
- * Tests how counters skip the safety distance after a restore, when their granted ranges change before skipping ends. A
- * "lost tenant" is one whose sequence was created after the backup, so the restored data doesn't have it.
+ * Tests how counters skip the safety distance after a restore by 0.24.0, when their granted ranges change before skipping
+ * ends. A "lost tenant" is one whose sequence was created after the backup, so the restored data doesn't have it.
  */
 import t from "tap";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";

@@ -2,6 +2,8 @@ import fc from "fast-check";
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import { isRestorable } from "../../../src/sequence/machine/restore/pause-sequences.js";
+import { LAST_SKIPPING_LEVEL, resume } from "../restores.js";
 import { counters, DAY_MS, importing } from "../world.js";
 import { ChangingSequence, PREFIX, scopeOf } from "./changing-sequence.js";
 
@@ -57,11 +59,13 @@ async function play({ startsAt15, definition, steps }: Life, level: number): Pro
 
 async function take(sequence: ChangingSequence, one: Step, level: number): Promise<void> {
   const { world } = sequence;
+  // Nodes propose no draw for a paused sequence.
+  if (one.does === "draw" && isRestorable(world.level) && world.machine.isPaused(PREFIX)) return;
   if (one.does === "draw") sequence.draw(one.site, one.date);
   if (one.does === "reset") sequence.reset(one.value, one.site);
   if (one.does === "change") await sequence.change(one.change);
   if (one.does === "restore") await sequence.restore(one.distance);
-  if (one.does === "endSkipping") sequence.endSkipping();
+  if (one.does === "endSkipping") await sequence.endSkipping();
   if (one.does === "wait") world.time += 30 * DAY_MS;
   if (one.does === "upgrade") world.level = level;
   if (one.does !== "import") return;
@@ -88,6 +92,20 @@ function nextCounters(sequence: ChangingSequence, dates = ["", "2025-12-31", "20
   });
 }
 
+/**
+ * The next counters of a lost sequence and of its restored backup. From level 18 on, this resumes both, and leaves out
+ * the restored counters that have nothing to skip: one that nothing knows starts at 1. The model checks which those are.
+ */
+async function comparedCounters(lost: ChangingSequence, restored: ChangingSequence, dates = DATES) {
+  if (!isRestorable(restored.world.level)) return [nextCounters(lost, dates), nextCounters(restored, dates)] as const;
+  const complete = await restored.copy();
+  complete.world.apply(resume(PREFIX, true));
+  for (const sequence of [lost, restored]) await sequence.endSkipping();
+  const [first, again, unskipped] = [lost, restored, complete].map((sequence) => nextCounters(sequence, dates));
+  const skips = (_: number, at: number) => again?.[at] !== unskipped?.[at];
+  return [first?.filter(skips) ?? [], again?.filter(skips) ?? []] as const;
+}
+
 async function changeAll(sequence: ChangingSequence, all: readonly DefinitionChange[]): Promise<void> {
   for (const change of all) fc.pre(await sequence.change(change));
 }
@@ -107,7 +125,7 @@ const PROPERTIES = {
       await restored.restore(distance);
       for (const one of early) await take(restored, one, level);
       await changeAll(restored, lost);
-      const [starts, again] = [nextCounters(first), nextCounters(restored)];
+      const [starts, again] = await comparedCounters(first, restored);
       // With a step above 1, the two runs may count in different slots, so compare with the last one that may be lost.
       const lostSpan = (distance - 1) * life.definition.step;
       const isTooLow = again.some((counter, at) => counter <= (starts[at] ?? 0) + lostSpan);
@@ -121,7 +139,7 @@ const PROPERTIES = {
     return fc.asyncProperty(lives, lost, fc.array(draws, { maxLength: 2 }), async (life, lost, early) => {
       const first = await play(life, level);
       // During an earlier restore's skipping, every lost change could have made the counter skip again.
-      first.endSkipping();
+      await first.endSkipping();
       const restored = await first.copy();
       await restored.restore(20);
       for (const one of early) await take(restored, one, level);
@@ -130,8 +148,7 @@ const PROPERTIES = {
         await changeAll(restored, [change]);
         for (const one of between) await take(first, one, level);
       }
-      const dates = ["", "2025-12-31"];
-      const [next, again] = [nextCounters(first, dates), nextCounters(restored, dates)];
+      const [next, again] = await comparedCounters(first, restored, ["", "2025-12-31"]);
       if (again.some((counter, at) => counter < (next[at] ?? 0)))
         throw new Error(`${again.join()} after ${next.join()}`);
     });
@@ -140,7 +157,7 @@ const PROPERTIES = {
   "changing the format and then the rule equals changing both at once": (level: number) =>
     fc.asyncProperty(lives, formats, rules, async (life, format, rule) => {
       const inSteps = await play(life, level);
-      inSteps.endSkipping();
+      await inSteps.endSkipping();
       const atOnce = await inSteps.copy();
       await changeAll(inSteps, [format, rule]);
       await changeAll(atOnce, [{ ...format, ...rule }]);
@@ -150,7 +167,7 @@ const PROPERTIES = {
   "a change of format that is reverted changes nothing": (level: number) =>
     fc.asyncProperty(lives, formats, async (life, format) => {
       const reverted = await play(life, level);
-      reverted.endSkipping();
+      await reverted.endSkipping();
       const untouched = await reverted.copy();
       await changeAll(reverted, [format, { template: definitionOf(untouched).template }]);
       assertSame(nextCounters(reverted), nextCounters(untouched));
@@ -161,7 +178,9 @@ for (const [title, property] of Object.entries(PROPERTIES)) {
   t.test(title, async (t) => {
     const check = (level: number, options: fc.Parameters<unknown>) =>
       fc.check<unknown>(property(level) as fc.IAsyncProperty<unknown>, { seed: 1, unbiased: true, ...options });
-    t.equal(fc.defaultReportMessage(await check(NEWEST_LEVEL, { numRuns: RUNS })), undefined);
+    for (const level of [LAST_SKIPPING_LEVEL, NEWEST_LEVEL]) {
+      t.equal(fc.defaultReportMessage(await check(level, { numRuns: RUNS })), undefined, `level ${level}`);
+    }
     const { errorInstance } = await check(15, { numRuns: RUNS_AT_LEVEL_15_MAX, endOnFailure: true });
     t.match(String(errorInstance), /\d (after|instead of) \d/, "level 15 breaks it");
   });

@@ -1,8 +1,7 @@
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
-import { pauseSequences } from "../../../src/sequence/machine/restore/pause-sequences.js";
 import { tryDefinitions } from "../../../src/sequence/public/queries.js";
-import type { OfflineNode } from "../../../src/server/recovery/rebuild/offline-node.js";
-import { configure, draw, NOBODY, NOWHERE, NumberingWorld, reset } from "../world.js";
+import { endPause, restore } from "../restores.js";
+import { configure, draw, NOWHERE, NumberingWorld, reset } from "../world.js";
 
 export const PREFIX = "RE";
 
@@ -48,25 +47,12 @@ export class ChangingSequence {
     return copy;
   }
 
-  /** Treats this state as a backup, and restores it without an archive. */
-  async restore(distance: number): Promise<void> {
-    const { world } = this;
-    const node: Pick<OfflineNode, "machine" | "end" | "flush" | "run"> = {
-      machine: world.machine,
-      end: { index: world.index, term: 1 },
-      flush: () => world.flush(),
-      run: async (commands) => world.entry(commands).results,
-    };
-    const window = { from: world.time, to: world.time, now: world.time };
-    await pauseSequences(node as OfflineNode, world.state, {
-      distance,
-      provenance: NOBODY,
-      reason: "restored",
-      window,
-    });
+  /** Treats this state as a backup, and restores it without an archive. Below level 18, it does so as 0.24.0 did. */
+  restore(distance: number): Promise<void> {
+    return restore(this.world, { distance });
   }
 
-  endSkipping(): void {
-    this.world.apply({ kind: "endSkipping", provenance: NOBODY, reason: "all lists are imported" });
+  endSkipping(): Promise<void> {
+    return endPause(this.world);
   }
 }

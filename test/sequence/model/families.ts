@@ -19,7 +19,7 @@ const FAMILIES: readonly TestedFamily[] = [
   {
     family: "restores",
     lives: 10,
-    title: "after a restore by the documented procedure, no imported number is issued again",
+    title: "after a restore by 0.24.0, even with an upgrade, no imported number is issued again",
   },
   {
     family: "rare",
@@ -35,7 +35,12 @@ const FAMILIES: readonly TestedFamily[] = [
   {
     family: "redone",
     lives: 24,
-    title: "no lost number is issued again once a lost change of format, reset rule or scope is redone",
+    title: "after a restore by 0.24.0, no lost number repeats once a change of format, reset rule or scope is redone",
+  },
+  {
+    family: "pauses",
+    lives: 40,
+    title: "after a restore, complete lists leave no gap, and no known counter repeats a lost number",
   },
   { family: "order", lives: 24, title: "a chronological series keeps its numbers in date order when it reuses them" },
   { family: "billing", lives: 4, title: "a released run can be numbered again as far back as its series remembers" },

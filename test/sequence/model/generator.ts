@@ -348,7 +348,7 @@ export type Step =
   | { readonly does: "read"; readonly which: number }
   /** With an archive, the restore knows the lost numbers and skips `archiveDistance` more. undefined: no archive. */
   | { readonly does: "restore"; readonly archiveDistance: number | undefined }
-  | { readonly does: "restart" | "raiseLevel" | "backUp" };
+  | { readonly does: "restart" | "raiseLevel" | "backUp" /** Default: the newest level. */; readonly to?: number };
 
 export interface Life {
   readonly level: number;

@@ -1,10 +1,9 @@
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { Command, CommandResult, Configure } from "../../../src/sequence/command.js";
-import { pauseSequences } from "../../../src/sequence/machine/restore/pause-sequences.js";
+import { readOwedSkips } from "../../../src/sequence/machine/restore/inherited-skips.js";
 import { beyond, readReaches } from "../../../src/sequence/machine/restore/reaches.js";
 import { tryDefinitions } from "../../../src/sequence/public/queries.js";
 import { readReachesAfter } from "../../../src/server/recovery/rebuild/issued.js";
-import type { OfflineNode } from "../../../src/server/recovery/rebuild/offline-node.js";
 import type { Api } from "../../../src/tools/api-calls/calls.js";
 import { readFormats } from "../../../src/tools/api-calls/format-history.js";
 import type { Finding } from "../../../src/tools/lists/reconciling/findings.js";
@@ -12,14 +11,18 @@ import { issuedNumbers } from "../../../src/tools/lists/reconciling/issued-numbe
 import { prepareList } from "../../../src/tools/lists/reconciling/prepare-list.js";
 import { reconcile as reconcileList } from "../../../src/tools/lists/reconciling/reconcile.js";
 import { ExportCheck } from "../../../src/tools/verify/export.js";
-import { configure, NOBODY, NumberingWorld } from "../world.js";
+import { END_SKIPPING, LAST_SKIPPING_LEVEL, restore, resume } from "../restores.js";
+import { configure, NumberingWorld } from "../world.js";
 import { firstLevelOf } from "./first-level.js";
 import { withGap } from "./gap-lives.js";
 import { type CommandStep, type Scene, type Step, toCommand } from "./generator.js";
 import { describe, numbersIn } from "./observe.js";
-import { Books, Discrepancy, insist, MANUAL_LEVEL, type Sequence } from "./reference/books.js";
+import { PauseProcedure, type PauseStep } from "./pause-procedure.js";
+import { protectionCheck, protectLost } from "./protection.js";
+import { Books, Discrepancy, type Holding, insist, MANUAL_LEVEL, type Sequence } from "./reference/books.js";
 import { judge, restoreBooks } from "./reference/commands.js";
 import { judgeReconciliation } from "./reference/lists.js";
+import { awaitsResumption } from "./reference/pause.js";
 import { judgePreview, judgeStatus } from "./reference/predictions.js";
 import { QUERY_JUDGES, type QueryName } from "./reference/queries.js";
 import type { Folio } from "./reference/reader.js";
@@ -36,6 +39,11 @@ const YEAR = 2020;
 const TENANTS_LEVEL = 9;
 
 const QUERY_NAMES = Object.keys(QUERY_JUDGES) as QueryName[];
+
+interface Copy {
+  readonly world: NumberingWorld;
+  readonly callCount: number;
+}
 
 /**
  * Runs one life (a random history from generator.ts) on the real state machine, and checks it against the reference.
@@ -56,7 +64,10 @@ export class LifeRun {
   #usesRest = false;
   #predictedCalls = 0;
   #inspect: (() => Promise<void>) | undefined;
-  #backup: { readonly world: NumberingWorld; readonly callCount: number } | undefined;
+  #backup: Copy | undefined;
+  /** A copy from after the backup, which the next disaster leaves as its archive. */
+  #archive: Copy | undefined;
+  readonly #procedure = new PauseProcedure();
 
   constructor(rest: RestDriver) {
     this.#rest = rest;
@@ -95,11 +106,11 @@ export class LifeRun {
       return this.isAbandoned ? undefined : [...this.#transcript.map((line) => line()), `=> ${problem}`].join("\n");
     } finally {
       await this.world.state.close();
-      await this.#backup?.world.state.close();
+      await this.#dropCopies();
     }
   }
 
-  async #take(step: Step | Disaster): Promise<void> {
+  async #take(step: Step | Disaster | PauseStep): Promise<void> {
     const { world } = this;
     const isNewest = world.level === NEWEST_LEVEL;
     const isRecent = world.level >= TENANTS_LEVEL;
@@ -107,15 +118,18 @@ export class LifeRun {
     this.#applyEntry();
     await this.#predict();
     if (step.does === "disaster") return this.#survive(step);
+    if (step.does === "pause") return this.#pause(step);
+    if (step.does === "drawEverywhere") return this.#procedure.drawEverywhere(this.#operated);
     if (step.does === "read") return isRecent ? this.#read(QUERY_NAMES[step.which % QUERY_NAMES.length]) : undefined;
     if ((step.does === "raiseLevel" && isNewest) || (step.does === "restore" && !(isRecent && this.#backup))) return;
     this.#transcript.push(() => Object.values(step).join(" ").trim());
     if ("ms" in step) world.time += step.ms;
     if (step.does === "runFast") world.aheadMs += step.ms;
-    if (step.does === "raiseLevel") world.level = NEWEST_LEVEL;
+    if (step.does === "raiseLevel") world.level = step.to ?? NEWEST_LEVEL;
     if (step.does === "restart") await world.restart();
-    if (step.does === "backUp") await this.#backUp();
-    if (step.does === "restore") await this.#restore(step.archiveDistance);
+    if (step.does === "backUp") this.#backup = await this.#copy(this.#backup);
+    if (step.does === "archive") this.#archive = await this.#copy(this.#archive);
+    if (step.does === "restore") await this.#restoreStep(step.archiveDistance);
     if (step.does === "wait") await this.#idle();
     Object.assign(this.books, { time: world.time, steadyTime: world.steadyTime, level: world.level });
     await this.#predict(this.books.living);
@@ -153,9 +167,26 @@ export class LifeRun {
     const built = withGap(step, toCommand({ ...step, isJoined }, scene), scene);
     const command = withSiteKey(withResetKey(step, built, scene), scene);
     const { allowsOverlap } = step.fields;
+    if (command !== undefined) this.#resumeFor(command, step.fields.isAdministrator);
     const request = command && usesRest ? toRequest(command, this.books, allowsOverlap) : undefined;
     if (request === undefined) this.#send(command, await this.#resetCounters(command));
     else await this.#request(request, allowsOverlap);
+  }
+
+  /** Nodes propose no draw for a paused sequence, so an operator resumes it first. `folio end-skipping` resumes all. */
+  #resumeFor(command: Command, isComplete: boolean): void {
+    const { books } = this;
+    const prefix = this.world.machine.takesNumbers(command) && "prefix" in command ? command.prefix : undefined;
+    if (command.kind !== "endSkipping" && prefix === undefined) return;
+    // Only the entry's earlier commands can tell which sequences exist.
+    if (awaitsResumption(books, "")) this.#applyEntry();
+    if (!awaitsResumption(books, prefix ?? "")) return;
+    if (prefix !== undefined && books.sequence(prefix)) this.#send(resume(prefix, isComplete));
+    else {
+      for (const sequence of books.living) this.#send(resume(sequence.prefix));
+      if (prefix !== undefined) this.#send(END_SKIPPING);
+    }
+    this.#applyEntry();
   }
 
   /** Reads what the API adds to a change of the definition. Earlier commands of the same entry would outdate it. */
@@ -194,66 +225,113 @@ export class LifeRun {
     };
   }
 
-  async #backUp(): Promise<void> {
-    const world = this.#backup?.world ?? new NumberingWorld();
+  /** @param old a copy to overwrite */
+  async #copy(old?: Copy): Promise<Copy> {
+    const world = old?.world ?? new NumberingWorld();
     await world.install(this.world);
-    this.#backup = { world, callCount: this.books.calls.length };
+    return { world, callCount: this.books.calls.length };
   }
 
-  /** Goes back to the backup, and runs the code of `folio restore`. Without an archive, its default distance is beyond every counter so far. */
-  async #restore(archiveDistance: number | undefined, chosenDistance?: number): Promise<void> {
+  async #dropCopies(): Promise<void> {
+    for (const copy of [this.#backup, this.#archive]) await copy?.world.state.close();
+    [this.#backup, this.#archive] = [undefined, undefined];
+  }
+
+  /** Without an archive, the distance is beyond every counter so far. */
+  async #restoreStep(archiveDistance: number | undefined): Promise<void> {
+    const holdings = [...this.books.sequences.keys()].flatMap((prefix) => this.books.holdings(prefix));
+    const distance = archiveDistance ?? Math.max(1, ...holdings.map(({ counter }) => counter + 1));
+    const isArchived = archiveDistance !== undefined;
+    const lost = await this.#restore(distance, isArchived ? this.world : undefined);
+    protectLost(this.books, lost, isArchived);
+    await this.#dropCopies();
+  }
+
+  /** Goes back to the backup, and runs the code of `folio restore`. @returns the lost numbers */
+  async #restore(distance: number, archive?: NumberingWorld): Promise<readonly Holding[]> {
     const { world } = this;
     const backup = this.#backup;
-    if (backup === undefined) return;
+    if (backup === undefined) return [];
     await this.#inspect?.();
     const { time } = world;
-    const holdings = [...this.books.sequences.keys()].flatMap((prefix) => this.books.holdings(prefix));
-    const distance = chosenDistance ?? archiveDistance ?? Math.max(1, ...holdings.map(({ counter }) => counter + 1));
-    const isArchived = archiveDistance !== undefined;
-    await world.flush();
+    await archive?.flush();
     const { index, state } = backup.world;
     const after = {
       time: backup.world.time,
       index,
       history: { clusterId: "", restore: undefined, appliedIndex: index, state },
     };
-    const archived = isArchived ? await readReachesAfter(world.state, { after, last: world.index }) : [];
+    const archived = archive ? await readReachesAfter(archive.state, { after, last: archive.index }) : [];
+    const archivedSkips = [(archive && (await readOwedSkips(archive.state))) ?? []].flat();
     await world.install(backup.world);
     world.time = time;
     const known = beyond(archived, await readReaches(world.state));
-    this.books = restoreBooks(this.books, backup.callCount, isArchived);
-    const node: Pick<OfflineNode, "machine" | "end" | "flush" | "run"> = {
-      machine: world.machine,
-      end: { index: world.index, term: 1 },
-      flush: () => world.flush(),
-      run: async (commands) => {
-        this.#entry = [...commands];
-        return this.#applyEntry();
-      },
-    };
-    const provenance = { ...NOBODY, principal: "recovery" };
+    const { restored, lost } = restoreBooks(this.books, backup.callCount);
+    this.books = restored;
     const window = { from: Math.min(backup.world.time, time), to: time, now: time - world.aheadMs };
-    await pauseSequences(node as OfflineNode, world.state, { distance, known, provenance, reason: "restored", window });
-    this.#backup = undefined;
-    await backup.world.state.close();
+    const check = protectionCheck(restored, distance);
+    await restore(world, { distance, known, archivedSkips, window }, (commands) => {
+      this.#entry = [...commands];
+      return this.#applyEntry();
+    });
+    check();
+    return lost;
   }
 
-  /** Restores the backup without an archive, then follows the operator's procedure in docs/operations/disasters.md. */
+  /** Restores the backup as 0.24.0 did, without an archive. An operator then finishes that restore. */
   async #survive(disaster: Disaster): Promise<void> {
-    if (this.#backup === undefined || this.world.level !== NEWEST_LEVEL) return;
+    if (this.#backup === undefined || this.world.level !== LAST_SKIPPING_LEVEL) return;
     const loss = lossSince(this.books, this.#backup.callCount);
-    await this.#restore(undefined, loss.count + disaster.margin);
-    const procedure = new RestoreProcedure(this.books, loss, (command) => {
-      this.#send(command, command.kind === "configure" ? command.resetCounters : undefined);
-      return this.#applyEntry()[0] as CommandResult;
-    });
+    await this.#restore(loss.count + disaster.margin);
+    await this.#dropCopies();
+    // Three in four clusters are upgraded while they skip.
+    if (disaster.margin !== 3) await this.#take({ does: "raiseLevel" });
+    const procedure = new RestoreProcedure(this.books, loss, (command) => this.#apply(command));
     const check = async () => {
       await this.#predict();
       await this.#read("listPendingSkips");
     };
-    await procedure.follow(disaster, check, async (command) =>
-      command.kind === "configure" ? { ...command, resetCounters: await this.#resetCounters(command) } : command,
-    );
+    await procedure.follow(disaster, check, (command) => this.#prepared(command));
+  }
+
+  /** Loses the cluster, and lets an operator follow docs/operations/disasters.md. */
+  async #pause(step: Extract<PauseStep, { does: "pause" }>): Promise<void> {
+    if (this.#backup === undefined) return;
+    const counts = { backedUp: this.#backup.callCount, archived: this.#archive?.callCount ?? 0 };
+    await this.#procedure.follow(step, counts, {
+      ...this.#operated,
+      restore: async (distance, from) => {
+        this.#transcript.push(() => `restore ${from} with a distance of ${distance}`);
+        if (from === "a new backup") this.#backup = await this.#copy(this.#backup);
+        const archives = {
+          "the backup": this.#archive?.world,
+          "the backup again": this.world,
+          "a new backup": undefined,
+        };
+        await this.#restore(distance, archives[from]);
+      },
+      upgrade: () => this.#take({ does: "raiseLevel" }),
+      check: async () => {
+        await this.#predict(this.books.living);
+        for (const name of ["listPaused", "readIncompleteness", "listGaps"] as const) await this.#read(name);
+      },
+    });
+    await this.#dropCopies();
+  }
+
+  readonly #operated = {
+    books: () => this.books,
+    send: async (command: Command) => this.#apply(await this.#prepared(command)),
+  };
+
+  /** Adds what the API reads before it proposes a command. */
+  async #prepared(command: Command): Promise<Command> {
+    return command.kind === "configure" ? { ...command, resetCounters: await this.#resetCounters(command) } : command;
+  }
+
+  #apply(command: Command): CommandResult {
+    this.#send(command, command.kind === "configure" ? command.resetCounters : undefined);
+    return this.#applyEntry()[0] as CommandResult;
   }
 
   /** Lets the state do what it does on an idle node: flush, and load its key filter, one page per event-loop turn. */

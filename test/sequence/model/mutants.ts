@@ -301,28 +301,6 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "await this.#issuedElsewhere(definition, known, numbers)",
     "undefined",
   ),
-  {
-    bug: "known-series",
-    name: "a restore only skips in the series that it knows",
-    patches: [
-      {
-        file: "src/sequence/machine/restore/safety-distance.js",
-        find: "distance: options.distance + earlier.distance",
-        replace: "distance: 0",
-      },
-    ],
-  },
-  {
-    bug: "archive-ignored",
-    name: "a restore ignores archived numbers of series that it can't advance",
-    patches: [
-      {
-        file: "src/sequence/machine/restore/safety-distance.js",
-        find: "isCovered ? NO_FLOOR : highest",
-        replace: "NO_FLOOR",
-      },
-    ],
-  },
   mutant("clipped-distance", "the maximum cuts a safety distance short for good", "commands/reset", "if (hasRoom)", ""),
   mutant(
     "restored-pool",
@@ -433,7 +411,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "early-retry",
     "a document that drew after a restore blocks its list",
     "draws/import-rules",
-    "listedSince, restoredSince(state, found)",
+    "listedSince, restoredSince(state, { prefix, ...list.place }, found)",
     "listedSince",
   ),
   mutant(

@@ -1,18 +1,22 @@
 /**
- * Generates lives (random histories) that end in a restore which loses arbitrary commands. The safety distance only
- * just covers the lost draws, and an operator then follows docs/operations/disasters.md.
+ * Generates lives (random histories) that end in a restore by 0.24.0, at level 17, which loses arbitrary commands. The
+ * safety distance only just covers the lost draws. An operator then finishes the restore, mostly after an upgrade.
  */
 import fc from "fast-check";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import { LAST_SKIPPING_LEVEL } from "../restores.js";
 import { CLUSTER_STEPS, commandSteps, type Life, SEQUENCE_STEPS, type Step, TENANT_STEPS } from "./generator.js";
+import type { PauseStep } from "./pause-procedure.js";
 import { DAY_MS } from "./reference/calendar.js";
 import { FORM_CHANGES, FORMAT } from "./reset-lives.js";
 import type { Disaster } from "./restore-procedure.js";
 import { FORMATS, LOST_CHANGES, pick, RANGE_CHANGES, RANGE_LISTS, rarely, SHORT_RANGES } from "./values.js";
 
 export interface RestoreLife extends Omit<Life, "steps"> {
-  readonly steps: readonly (Step | Disaster)[];
+  readonly steps: readonly (Step | Disaster | PauseStep)[];
 }
+
+const RAISE_LEVEL: Step = { does: "raiseLevel", to: LAST_SKIPPING_LEVEL };
 
 const configure = (weight: number, changes: readonly DefinitionChange[]) => ({
   ...SEQUENCE_STEPS.configure,
@@ -45,12 +49,12 @@ function history(prefix: number): fc.Arbitrary<RestoreLife["steps"]> {
   const ofRanges = fc.tuple(upTo(2, draw), setRanges, upTo(5, draw, 1)).map((steps) => steps.flat());
   return fc
     .tuple(upTo(2, firstRanges), fc.oneof(upTo(2, draw), upTo(6, any)), fc.oneof(ofRanges, upTo(14, any, 3)), disaster)
-    .map(([first, kept, lost, end]) => [...first, ...kept, { does: "raiseLevel" }, { does: "backUp" }, ...lost, end]);
+    .map(([first, kept, lost, end]) => [...first, ...kept, RAISE_LEVEL, { does: "backUp" }, ...lost, end]);
 }
 
 export function restoreLives(levels: readonly number[]): fc.Arbitrary<RestoreLife> {
   return fc.record({
-    level: pick(...levels.filter((level) => level >= 12)),
+    level: pick(...levels.filter((level) => level >= 12).map((level) => Math.min(level, LAST_SKIPPING_LEVEL))),
     usesRest: pick(false),
     definition: fc.record({
       template: pick("{PREFIX}-{SEQ}"),
@@ -64,7 +68,7 @@ export function restoreLives(levels: readonly number[]): fc.Arbitrary<RestoreLif
 }
 
 /** Lives that lose up to three changes of the format, reset rule or scope, and the draws around them. */
-export function redoneLives(levels: readonly number[]): fc.Arbitrary<RestoreLife> {
+export function redoneLives(): fc.Arbitrary<RestoreLife> {
   const fields = { prefix: pick(0), key: pick(""), document: pick(""), count: pick(1, 2), date: pick("" as const) };
   const { draw, reset } = SEQUENCE_STEPS;
   const withFormat = FORM_CHANGES.map((change) => ({ template: "{SITE}/{YYYY}{MM}_{SEQ:3}", ...change }));
@@ -99,15 +103,14 @@ export function redoneLives(levels: readonly number[]): fc.Arbitrary<RestoreLife
       [before.slice(0, -1), changes, draws, { ...end, importsOne: true }] as const,
   );
   const steps = fc.oneof(anyChanges, anyChanges, lostReturn, partlyImported);
-  const newest = Math.max(...levels);
   return fc.record({
-    level: pick(newest, newest, 16, 15),
+    level: pick(LAST_SKIPPING_LEVEL, LAST_SKIPPING_LEVEL, 16, 15),
     usesRest: pick(false),
     definition: pick<DefinitionChange>(FORMAT, { ...FORMAT, scope: "site" }),
     skipped: fc.constant([]),
     steps: steps.map(([before, changes, draws, end]) => [
       ...before,
-      { does: "raiseLevel" },
+      RAISE_LEVEL,
       { does: "backUp" },
       // The API prepares each change by itself, so none shares an entry with another.
       ...changes.map((step) => ({ ...step, isJoined: false })),

@@ -1,10 +1,11 @@
 /**
- * Simulates an operator who follows docs/operations/disasters.md after a restore, and the advice in each error message.
+ * Simulates an operator who finishes a restore by 0.24.0, which skipped at once, and follows the advice in each error message.
  * The reference checks every call as usual. In addition, this file checks that no lost number is issued again by
  * comparing full numbers, so that check holds even if the reference's skipping rules are wrong.
  */
 import type { Command, CommandResult, Import } from "../../../src/sequence/command.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import { END_SKIPPING } from "../restores.js";
 import * as build from "../world.js";
 import { numbersIn } from "./observe.js";
 import { type Books, type Holding, insist, isValid, type Settings } from "./reference/books.js";
@@ -65,7 +66,6 @@ export function lossSince(books: Books, callCount: number): Loss {
 }
 
 const provenance = { ...build.NOBODY, principal: "operator", isAdministrator: true };
-const END: Command = { kind: "endSkipping", provenance, reason: "all lists are imported" };
 const FORM_SETTINGS = ["template", "resetRule", "scope", "fiscalYearStart"];
 const REMEDIES_MAX = 6;
 const LAST_DRAWS_MAX = 60;
@@ -113,7 +113,7 @@ export class RestoreProcedure {
     for (const row of listed) this.#import(row);
     for (const close of this.#lost("closePeriod")) this.#send(close);
     await check();
-    this.#send(END);
+    this.#send(END_SKIPPING);
     for (const row of onePerCounter(listed)) {
       // Released numbers come first, so this goes on until a new one is above the list.
       for (let left = LAST_DRAWS_MAX; left > 0; left--) {
@@ -186,12 +186,7 @@ export class RestoreProcedure {
   #draw({ prefix, scope, date }: Row, forbidden: readonly Row[], when: string): number | undefined {
     const { resetRule } = this.#books.sequenceOrNew(prefix).settings;
     const draw = build.draw(prefix, { provenance, scope, documentDate: resetRule === "never" ? "" : date });
-    let result = this.#send(draw);
-    if (/^(?!.*import.*end-skipping).*end-skipping/.test(detailOf(result))) {
-      this.#send(END);
-      result = this.#send(draw);
-    }
-    const [number] = numbersIn(result);
+    const [number] = numbersIn(this.#send(draw));
     const isRepeat = forbidden.some((row) => row.prefix === prefix && row.text === number?.text);
     insist(!isRepeat, `${number?.text} was issued again ${when}`);
     return number?.counter;

@@ -6,6 +6,7 @@ import { lives } from "./generator.js";
 import { letterLives } from "./letter-lives.js";
 import { LifeRun } from "./life.js";
 import { billingLives, orderLives } from "./order-lives.js";
+import { pauseLives } from "./pause-lives.js";
 import { rangeLives } from "./range-lives.js";
 import { rareLives } from "./rare-lives.js";
 import { resetLives } from "./reset-lives.js";
@@ -38,6 +39,7 @@ const FAMILIES = {
   billing: billingLives,
   sites: siteLives,
   gaps: gapLives,
+  pauses: pauseLives,
 };
 export type Family = keyof typeof FAMILIES;
 

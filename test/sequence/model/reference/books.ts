@@ -308,7 +308,7 @@ export class Books {
   readonly tickets: Ticket[] = [];
   readonly calls: Call[] = [];
   /**
-   * The full numbers of lost draws, which must never be issued again. After a restore without an archive, an item is
+   * The full numbers of draws that a restore below level 18 lost, until its skipping ends. Without an archive, an item is
    * `tenant:` (if any) plus the number, because the safety distance protects all sequences. With an archive, it is the
    * prefix, a space and the number, because only that sequence is protected.
    */

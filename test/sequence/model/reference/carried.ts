@@ -16,6 +16,8 @@ interface Carried {
   readonly time: number;
   /** The formats that it holds in, once numbers beyond it were issued. */
   tiedTo?: readonly Settings[] | undefined;
+  /** It stands for the draws that a restore may have lost, so complete lists remove it. */
+  readonly isLost?: boolean;
 }
 
 /** From this level on, counters are tied to formats, and a restore's skip is no reset. */
@@ -98,11 +100,13 @@ export function carryLost(
   sequence: Sequence,
   { counter, lastDate }: Sequence["floor"],
   today: string,
+  isLost = false,
 ): void {
   const { carried, issued } = resetNotes(sequence);
   const latest = issued.lastDate > today ? issued.lastDate : today;
   const days = { ...ALL_DAYS, last: lastDate < latest ? lastDate : latest };
-  if (counter >= 0) carried.push({ counter, days, origin: "", isDormant: false, lowered: new Set(), time: books.time });
+  if (counter >= 0)
+    carried.push({ counter, days, origin: "", isDormant: false, lowered: new Set(), time: books.time, isLost });
 }
 
 /** The numbers that count as issued beyond a carried counter. Until the skipping ends, those of before the restore. */
@@ -166,8 +170,8 @@ function binding({ sequence, series, days }: Place): Carried[] {
 }
 
 /** Draws continue above this counter; -1 if no reset was carried over. */
-export function carriedTo(place: Place): number {
-  return Math.max(-1, ...binding(place).map(({ counter }) => counter));
+export function carriedTo(place: Place, onlyLost = false): number {
+  return Math.max(-1, ...binding(place).flatMap(({ counter, isLost }) => (isLost || !onlyLost ? counter : [])));
 }
 
 function nearestDay(books: Books, sequence: Sequence, { first, last }: Days): string {

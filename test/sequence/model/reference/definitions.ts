@@ -41,6 +41,7 @@ import {
   tenantPart,
 } from "./formats.js";
 import { hasText, lettersIn } from "./letters.js";
+import { followChange } from "./pause.js";
 import { issuedBeforeDistance, rangeListReasons, skipAgainAfterChange, withSpan } from "./ranges.js";
 
 /** Returns the settings after a change, keeping `padding` and the template's `{SEQ:n}` consistent. */
@@ -240,6 +241,9 @@ export function judgeConfigure(books: Books, call: Call<Configure>): void {
   sequence.hasChosenZone ||= choosesZone;
   sequence.largestStep = Math.max(sequence.largestStep, next.step);
   books.sequences.set(prefix, sequence);
+  const hasOtherCounters = countersName({ settings: before, datedYears }) !== countersName(sequence);
+  const hasOtherFormat = !isSameSpelling(prefix, before, next);
+  if (existing || tenantPart(prefix)) followChange(books, call, sequence, { before, hasOtherCounters, hasOtherFormat });
 }
 
 /** Runs while the sequence still has its old settings. @param datedYears as it was before the change */

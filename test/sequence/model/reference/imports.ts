@@ -40,6 +40,7 @@ import {
   scopeText,
   type Target,
 } from "./numbers.js";
+import { awaitsList, deferredSkip, followCounter } from "./pause.js";
 import { isGranted, isGrantedOn, skipCounters } from "./ranges.js";
 
 /** Splits an import's numbers into new and known ones, and lists the reasons to reject it. */
@@ -104,7 +105,8 @@ function drawnMeanwhile(books: Books, command: Import, target: Target) {
   const last = first + (count - 1) * sequence.settings.step;
   const isNew = !countersFrom(first, count, sequence.settings.step).some((counter) => series?.slots.has(counter));
   const drawnIn = books.grantedIn.get(document) ?? 0;
-  const restores = [...books.skips.map(({ since }) => since), ...(series?.restoredIndex ? [series.restoredIndex] : [])];
+  const skips = [...books.skips, deferredSkip(books, target) ?? []].flat();
+  const restores = [...skips.map(({ since }) => since), ...(series?.restoredIndex ? [series.restoredIndex] : [])];
   const isRetry = books.level >= 12 && restores.some((since) => drawnIn >= since);
   const isAwaited = isNew && (isRetry || (end !== undefined && last <= end.counter && drawnIn >= end.since));
   if (!isAwaited && !(series && sequence.leftOut.has(entryName(series, command)))) return undefined;
@@ -119,10 +121,12 @@ function drawnMeanwhile(books: Books, command: Import, target: Target) {
 
 /**
  * Whether Folio's own draw is the last thing that moved the counter, so higher numbers can't be imported. From level 13
- * on, they can while the cluster is skipping, because they may be lost draws.
+ * on, they can after a restore, because they may be lost draws.
  */
-function isDrawing({ level, skips }: Books, series: Series | undefined): boolean {
-  return series?.hasDrawn === true && series.current === series.runEnd && (level < 13 || skips.length === 0);
+function isDrawing(books: Books, series: Series | undefined): boolean {
+  const { level, skips } = books;
+  if (series === undefined || awaitsList(books, series)) return false;
+  return series.hasDrawn && series.current === series.runEnd && (level < 13 || skips.length === 0);
 }
 
 function entryName({ sequence, period, scopeKey, epoch }: Series, { first, count, documentRef }: Import): string {
@@ -182,7 +186,9 @@ export function judgeGiveUp(books: Books, call: Call<Extract<Command, { readonly
   const must: Reasons = {
     "NOT_FOUND: no list ends there": end?.counter !== counter,
     "CONFLICT: the counter has passed the end": counter <= (series?.guard ?? -1),
-    "CONFLICT: lost draws may have passed the end": books.skips.some((skip) => skip.since > since),
+    "CONFLICT: lost draws may have passed the end":
+      books.skips.some((skip) => skip.since > since) ||
+      counter <= (deferredSkip(books, { sequence: { prefix }, period, scopeKey })?.last ?? -1),
   };
   if (!books.wasAccepted(call, must)) return;
   const [lower, ...replaced] = end?.replaced.filter((one) => one.counter > (series?.guard ?? -1)) ?? [];
@@ -199,7 +205,9 @@ function isParsedOtherwise(books: Books, { prefix, sharedVersion }: Import): boo
 
 export function judgeImport(books: Books, call: Call<Import>): void {
   judgeNumbers(books, call);
-  if (call.result.kind !== "refused") noteEnds(books, call);
+  if (call.result.kind === "refused") return;
+  followCounter(books, call, findTarget(books, call.command));
+  noteEnds(books, call);
 }
 
 function judgeNumbers(books: Books, call: Call<Import>): void {
@@ -301,6 +309,7 @@ function holderReasons(books: Books, { prefix, documentRef, count }: Import, kno
   return {
     "CONFLICT: two systems issued a number":
       !isAgreed &&
+      !known.some(({ series }) => awaitsList(books, series)) &&
       drawn.some(({ series, counter }) => series.restoredAt < MANUAL_LEVEL || counter >= series.firstAfterRestore),
     "CONFLICT: a number may still go to another document":
       !isAgreed && drawn.some((holding) => ["released", "reserved"].includes(books.stateOf(holding))),

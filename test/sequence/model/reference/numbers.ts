@@ -33,6 +33,7 @@ import {
   tenantPart,
 } from "./formats.js";
 import { hasText } from "./letters.js";
+import { counterName, deferredSkip, isLostNumber, pausesOf } from "./pause.js";
 import { countersForDistance, firstUsable, isGrantedOn, isInRangeInUse, rangeOf, skipCounters } from "./ranges.js";
 
 export type Wanted = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
@@ -258,12 +259,16 @@ function restoreDistance(books: Books, target: Target): number | undefined {
 
 /** How many counter values the series must skip for restores that it hasn't yet skipped for; undefined if none. */
 export function owedDistance(books: Books, target: Target): number | undefined {
-  const skipsAgain = target.series !== undefined && resetNotes(target.sequence).skipsAgain.has(target.series);
+  const skipsAgain =
+    books.skips.length > 0 && target.series !== undefined && resetNotes(target.sequence).skipsAgain.has(target.series);
   return skipsAgain ? distanceAfter(books, target, books.skips, -1) : firstOwedDistance(books, target);
 }
 
 /** The same, without the second skip that a change can cause. */
 function firstOwedDistance(books: Books, target: Target): number | undefined {
+  const { last } = deferredSkip(books, target) ?? {};
+  const { step } = target.sequence.settings;
+  if (last !== undefined) return countersBetween(nextCounter(target), Math.max(last, listReach(target)), step).length;
   const skips = books.skips.filter(({ since }) => since > (target.series?.restoredIndex ?? 0));
   return distanceAfter(books, target, skips, -1);
 }
@@ -334,7 +339,10 @@ export function issueNext(
   passOver(series, call, next, skipped.at(-1) ?? -1, target.date);
   resetNotes(target.sequence).skipsAgain.delete(series);
   if (wasOwed) noteRestored(series, call, next);
-  const lost = holdings.find((holding) => lostNames(holding).some((name) => books.lostTexts.has(name)));
+  pausesOf(books).skips.delete(counterName(series));
+  const lost = holdings.find(
+    (holding) => isLostNumber(books, holding) || lostNames(holding).some((name) => books.lostTexts.has(name)),
+  );
   insist(lost === undefined, `${lost?.text} was issued before the restore, and again`);
   noteDraw(books, holdings, floor);
   series.hasDrawn ||= fresh.length > 0;

@@ -1,6 +1,7 @@
 import { listPendingSkips } from "../../../../src/sequence/public/queries.js";
 import { type Books, findSeries, hasHardClose, insist, same } from "./books.js";
 import { activeSkipPoints, findTarget, owedDistance, type Target } from "./numbers.js";
+import { pausesOf } from "./pause.js";
 import { HQ } from "./predictions.js";
 import { type Folio, read } from "./reader.js";
 
@@ -11,7 +12,9 @@ import { type Folio, read } from "./reader.js";
  */
 export async function judgePendingSkips(books: Books, folio: Folio): Promise<void> {
   const { isSkipping, counters } = await read(folio, listPendingSkips, {});
-  same("whether the cluster skips", isSkipping, books.skips.length > 0);
+  same("whether the cluster skips", isSkipping, books.skips.length > 0 || pausesOf(books).distance !== undefined);
+  // A deferred skip outlasts the pause, so it puts no series at risk.
+  if (books.skips.length === 0) return same("series at risk", counters, []);
   const today = (prefix: string) => findTarget(books, { prefix, scope: HQ, documentDate: "" });
   const isPending = (target: Target) =>
     !target.sequence.importedSinceRestore.has(`${target.period}/${target.scopeKey}`) &&

@@ -23,6 +23,7 @@ import {
   nextCounters,
   type Target,
 } from "./numbers.js";
+import { isPaused } from "./pause.js";
 import { countUsable, firstUsable, isGrantedOn, rangeOf } from "./ranges.js";
 import { type Folio, read } from "./reader.js";
 
@@ -103,6 +104,7 @@ export async function judgeStatus(books: Books, folio: Folio, sequence: Sequence
   const ownNext = series?.current === undefined ? firstAbove(guard, start, step) : series.current + step;
   const expected = {
     period,
+    isPaused: isPaused(books, prefix),
     epoch: series?.epoch ?? 0,
     totalGenerated: holdings.length,
     lastGenerated: holdings.at(-1)?.issuedAt,
@@ -121,7 +123,9 @@ export async function judgeStatus(books: Books, folio: Folio, sequence: Sequence
 export async function judgePreview(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
   const { prefix } = sequence;
   for (const scope of lacksScope(sequence.settings, NO_SCOPE) ? [HQ, NO_SCOPE] : [NO_SCOPE]) {
-    const { fullNumbers, period, refusal } = await read(folio, previewNumbers, { prefix, scope, count: 3 });
+    const preview = await read(folio, previewNumbers, { prefix, scope, count: 3 });
+    const { fullNumbers, period, refusal } = preview;
+    same(`whether the preview of ${prefix} is paused`, preview.isPaused, isPaused(books, prefix));
     const { target, texts, reasons, isKnown } = upcoming(books, sequence, scope, 3);
     if (!isKnown) continue;
     same(`preview of ${prefix}`, [period, fullNumbers], [target.period, texts]);

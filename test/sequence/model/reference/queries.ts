@@ -46,6 +46,7 @@ import { planImport } from "./imports.js";
 import { judgeHasCounter, judgeKeysInUse, judgeScopeSpellings } from "./in-use.js";
 import { judgeIndexedReads } from "./indexed-reads.js";
 import { textsOf } from "./numbers.js";
+import { judgeIncompleteness, judgePaused } from "./pause.js";
 import { judgePendingSkips } from "./pending-skips.js";
 import { judgePortalWarnings } from "./portals.js";
 import { judgeFutureDate, judgePreview, judgeStatus, judgeStops } from "./predictions.js";
@@ -112,6 +113,8 @@ export const QUERY_JUDGES: Readonly<Record<QueryName, QueryJudge>> = {
     const names = holders.map(({ name }) => name);
     same("callers with keys", names, [...books.keyHolders]);
   },
+  listPaused: judgePaused,
+  readIncompleteness: each(judgeIncompleteness),
 };
 
 function each(judge: (books: Books, folio: Folio, sequence: Sequence) => Promise<void>): QueryJudge {

@@ -10,6 +10,8 @@ import { exportLines, type Folio, read } from "./reader.js";
  * Whether the call must have an audit record. The result's flags can be trusted: the commands' checks verified them.
  */
 function hasRecord({ result }: Call): boolean {
+  if (result.kind === "sequenceResumed") return result.wasPaused;
+  if (result.kind === "sequencePaused") return false;
   if (result.kind === "dateCorrected") return result.earlier.length > 0;
   if (result.kind === "takenOver" && result.notedEnds !== undefined) return true;
   const isRetry =
