@@ -38,7 +38,6 @@ const FROM: Readonly<Record<string, number>> = {
   "import-by-counter": 54,
   "old-maximum": 1,
   "current-formats": 1,
-  "clipped-distance": 150,
   "restored-pool": 25,
   "restored-release": 26,
   "restored-import": 22,

@@ -141,6 +141,18 @@ t.test(
   },
 );
 
+t.test(
+  "a second restore adds its distance to the skip of a lost tenant that hasn't drawn since the first",
+  async (t) => {
+    const sequence = await backup(BY_SITE);
+    await restoreWithArchive(sequence, (lost) => lost.drawn(batch(TENANTS, 5, { scope: HQ })));
+    await sequence.endSkipping();
+    await sequence.restore(50);
+    await sequence.endSkipping();
+    t.equal(sequence.world.number(TENANTS, { scope: HQ }), "HQ/2026-156");
+  },
+);
+
 t.test("a second restore adds its distance to a skip that ends beyond the maximum", async (t) => {
   const sequence = await restored({ ...PLAIN, maximum: 100 });
   await sequence.endSkipping();

@@ -3,7 +3,7 @@ import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import { isRestorable } from "../../../src/sequence/machine/restore/pause-sequences.js";
-import { LAST_SKIPPING_LEVEL, resume } from "../restores.js";
+import { LAST_SKIPPING_LEVEL } from "../restores.js";
 import { counters, DAY_MS, importing } from "../world.js";
 import { ChangingSequence, PREFIX, scopeOf } from "./changing-sequence.js";
 
@@ -92,20 +92,6 @@ function nextCounters(sequence: ChangingSequence, dates = ["", "2025-12-31", "20
   });
 }
 
-/**
- * The next counters of a lost sequence and of its restored backup. From level 18 on, this resumes both, and leaves out
- * the restored counters that have nothing to skip: one that nothing knows starts at 1. The model checks which those are.
- */
-async function comparedCounters(lost: ChangingSequence, restored: ChangingSequence, dates = DATES) {
-  if (!isRestorable(restored.world.level)) return [nextCounters(lost, dates), nextCounters(restored, dates)] as const;
-  const complete = await restored.copy();
-  complete.world.apply(resume(PREFIX, true));
-  for (const sequence of [lost, restored]) await sequence.endSkipping();
-  const [first, again, unskipped] = [lost, restored, complete].map((sequence) => nextCounters(sequence, dates));
-  const skips = (_: number, at: number) => again?.[at] !== unskipped?.[at];
-  return [first?.filter(skips) ?? [], again?.filter(skips) ?? []] as const;
-}
-
 async function changeAll(sequence: ChangingSequence, all: readonly DefinitionChange[]): Promise<void> {
   for (const change of all) fc.pre(await sequence.change(change));
 }
@@ -114,8 +100,11 @@ function assertSame(actual: readonly number[], expected: readonly number[]): voi
   if (actual.join() !== expected.join()) throw new Error(`${actual.join()} instead of ${expected.join()}`);
 }
 
-const PROPERTIES = {
-  "a change that a restore lost, if redone, starts at least the distance above its first start": (level: number) => {
+/** After a restore by 0.24.0, every counter skipped. The model's pause-lives.ts checks what today's restore protects. */
+const SKIPPING_PROPERTIES = {
+  "a change that a restore by 0.24.0 lost, if redone, starts at least the distance above its first start": (
+    level: number,
+  ) => {
     const lost = fc.array(changes, { minLength: 1, maxLength: 2 });
     const early = fc.array(draws, { maxLength: 2 });
     return fc.asyncProperty(lives, lost, pick(20, 100), early, async (life, lost, distance, early) => {
@@ -125,7 +114,7 @@ const PROPERTIES = {
       await restored.restore(distance);
       for (const one of early) await take(restored, one, level);
       await changeAll(restored, lost);
-      const [starts, again] = await comparedCounters(first, restored);
+      const [starts, again] = [nextCounters(first), nextCounters(restored)];
       // With a step above 1, the two runs may count in different slots, so compare with the last one that may be lost.
       const lostSpan = (distance - 1) * life.definition.step;
       const isTooLow = again.some((counter, at) => counter <= (starts[at] ?? 0) + lostSpan);
@@ -133,7 +122,9 @@ const PROPERTIES = {
     });
   },
 
-  "changes that a restore lost with draws in between, if redone, continue above all those draws": (level: number) => {
+  "changes that a restore by 0.24.0 lost with draws in between, if redone, continue above all those draws": (
+    level: number,
+  ) => {
     const pastDraw = fc.record({ does: pick("draw" as const), site, date: pick("", "", "2025-12-31") });
     const lost = fc.array(fc.tuple(changes, fc.array(pastDraw, { maxLength: 2 })), { minLength: 2, maxLength: 3 });
     return fc.asyncProperty(lives, lost, fc.array(draws, { maxLength: 2 }), async (life, lost, early) => {
@@ -148,12 +139,15 @@ const PROPERTIES = {
         await changeAll(restored, [change]);
         for (const one of between) await take(first, one, level);
       }
-      const [next, again] = await comparedCounters(first, restored, ["", "2025-12-31"]);
+      const dates = ["", "2025-12-31"];
+      const [next, again] = [nextCounters(first, dates), nextCounters(restored, dates)];
       if (again.some((counter, at) => counter < (next[at] ?? 0)))
         throw new Error(`${again.join()} after ${next.join()}`);
     });
   },
+};
 
+const TIDY_PROPERTIES = {
   "changing the format and then the rule equals changing both at once": (level: number) =>
     fc.asyncProperty(lives, formats, rules, async (life, format, rule) => {
       const inSteps = await play(life, level);
@@ -174,11 +168,11 @@ const PROPERTIES = {
     }),
 };
 
-for (const [title, property] of Object.entries(PROPERTIES)) {
+for (const [title, property] of Object.entries({ ...SKIPPING_PROPERTIES, ...TIDY_PROPERTIES })) {
   t.test(title, async (t) => {
     const check = (level: number, options: fc.Parameters<unknown>) =>
       fc.check<unknown>(property(level) as fc.IAsyncProperty<unknown>, { seed: 1, unbiased: true, ...options });
-    for (const level of [LAST_SKIPPING_LEVEL, NEWEST_LEVEL]) {
+    for (const level of title in TIDY_PROPERTIES ? [LAST_SKIPPING_LEVEL, NEWEST_LEVEL] : [LAST_SKIPPING_LEVEL]) {
       t.equal(fc.defaultReportMessage(await check(level, { numRuns: RUNS })), undefined, `level ${level}`);
     }
     const { errorInstance } = await check(15, { numRuns: RUNS_AT_LEVEL_15_MAX, endOnFailure: true });

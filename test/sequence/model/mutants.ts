@@ -301,7 +301,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "await this.#issuedElsewhere(definition, known, numbers)",
     "undefined",
   ),
-  mutant("clipped-distance", "the maximum cuts a safety distance short for good", "commands/reset", "if (hasRoom)", ""),
+  mutant("disaster-clipped", "the maximum cuts a safety distance short for good", "commands/reset", "if (hasRoom)", ""),
   mutant(
     "restored-pool",
     "a series that a restore couldn't advance reuses its released numbers",

@@ -10,7 +10,7 @@ import type { PauseStep } from "./pause-procedure.js";
 import { DAY_MS } from "./reference/calendar.js";
 import { FORM_CHANGES, FORMAT } from "./reset-lives.js";
 import type { RestoreLife } from "./restore-lives.js";
-import { pick, RANGE_LISTS, recent, SHORT_RANGES } from "./values.js";
+import { pick, RANGE_LISTS, rarely, recent, SHORT_RANGES } from "./values.js";
 
 const FORMATS = [..."-._-._"].map((mark) => ({ template: `{SITE}/{YYYY}{MM}${mark}{SEQ:3}` }));
 const FIELDS = {
@@ -25,7 +25,7 @@ const FIELDS = {
 const disaster: fc.Arbitrary<PauseStep> = fc.record({
   does: pick("pause" as const),
   margin: pick(1, 1, 3, 20),
-  cut: pick(0, 0, 1, 3, 100),
+  cut: pick(0, 0, 0, 1, 3, 100, 100),
   isComplete: pick(true, true, false),
   again: pick(undefined, undefined, "a new backup" as const, "the backup again" as const),
   againAfter: pick(0, 1, 3, 100),
@@ -52,7 +52,8 @@ function history(changes: readonly DefinitionChange[]): fc.Arbitrary<RestoreLife
   const wait = fc.record({ does: pick("wait" as const), ms: pick(DAY_MS) });
   const any = fc.oneof({ weight: 12, arbitrary: alone({ ...changing, draw, close: { ...close, weight: 1 } }) }, wait);
   const upTo = (maxLength: number, step: fc.Arbitrary<Step>) => fc.array(step, { maxLength, size: "max" });
-  const lost = fc.oneof(upTo(6, any), upTo(6, any), upTo(4, alone({ draw })));
+  const changeAndDraw = fc.tuple(alone({ configure: changing.configure }), alone({ draw }));
+  const lost = fc.oneof(upTo(6, any), upTo(4, alone({ draw })), changeAndDraw);
   const round = fc
     .tuple(upTo(5, any), lost, pick(false, true), lost, disaster, upTo(3, alone(changing)))
     .map(([kept, early, isArchived, late, end, afterwards]): RestoreLife["steps"] => [
@@ -73,7 +74,7 @@ export function pauseLives(levels: readonly number[]): fc.Arbitrary<RestoreLife>
   const newest = Math.max(...levels);
   const life = (definitions: readonly DefinitionChange[], changes: readonly DefinitionChange[]) =>
     fc.record({
-      level: pick(newest, newest, newest, LAST_SKIPPING_LEVEL),
+      level: rarely(newest, LAST_SKIPPING_LEVEL),
       usesRest: pick(false),
       definition: pick(...definitions).map((definition) => ({ ...definition, perTenant: true })),
       skipped: fc.constant([]),
@@ -84,6 +85,6 @@ export function pauseLives(levels: readonly number[]): fc.Arbitrary<RestoreLife>
   return fc.oneof(
     { weight: 3, arbitrary: life([FORMAT, bySite, bySite], [...FORM_CHANGES, ...FORMATS]) },
     { weight: 1, arbitrary: life([bySite], [{ description: "Invoices" }]) },
-    { weight: 1, arbitrary: life([{ template: "{PREFIX}-{SEQ}" }], ranges) },
+    { weight: 2, arbitrary: life([{ template: "{PREFIX}-{SEQ}" }], ranges) },
   );
 }

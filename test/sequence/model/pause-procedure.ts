@@ -51,32 +51,47 @@ const prefixOf = ({ series }: Holding) => series.sequence.prefix;
 const changesForm = (command: Command) =>
   command.kind === "configure" && FORM_SETTINGS.some((name) => name in command.change);
 
+/** How many calls the backup and the archive have. */
+interface CallCounts {
+  readonly backedUp: number;
+  readonly archived: number;
+}
+
+interface Loss {
+  /** The lost cluster. */
+  readonly old: Books;
+  /** The lost calls that were accepted. */
+  readonly calls: readonly Call[];
+  /** The lost numbers, and those of them that the archive and the lists have. */
+  readonly lost: readonly Holding[];
+  readonly archived: readonly Holding[];
+  readonly listed: readonly Holding[];
+}
+
+function lossOf(old: Books, counts: CallCounts, cut: number): Loss {
+  const calls = old.calls.slice(counts.backedUp).filter(({ result }) => result.kind !== "refused");
+  const holdings = old.living.flatMap((sequence) => sequence.holdings);
+  const numbersOf = (all: readonly Call[]) => all.flatMap(({ id }) => holdings.filter(({ drawId }) => drawId === id));
+  const [lost, archived] = [numbersOf(calls), numbersOf(old.calls.slice(counts.backedUp, counts.archived))];
+  return { old, calls, lost, archived, listed: lost.slice(0, Math.max(0, lost.length - cut)) };
+}
+
+/** Whether 0.24.0 makes the restore. */
+const wasOld = ({ old }: Loss) => old.level <= LAST_SKIPPING_LEVEL;
+
 export class PauseProcedure {
   /** Every number that any disaster of the life has lost. */
   readonly #lost: Holding[] = [];
   /** No disaster has left anything to skip, so that complete lists bring back exactly the lost cluster. */
   #isExact = true;
 
-  /** @param counts how many calls the backup and the archive have */
-  async follow(disaster: Disaster, counts: { backedUp: number; archived: number }, cluster: Cluster): Promise<void> {
-    const old = cluster.books();
-    const calls = old.calls.slice(counts.backedUp).filter(({ result }) => result.kind !== "refused");
-    const holdings = old.living.flatMap((sequence) => sequence.holdings);
-    const numbersOf = (all: readonly Call[]) => all.flatMap(({ id }) => holdings.filter(({ drawId }) => drawId === id));
-    const lost = numbersOf(calls);
-    const listed = lost.slice(0, Math.max(0, lost.length - disaster.cut));
-    const distance = lost.length + disaster.margin;
+  async follow(disaster: Disaster, counts: CallCounts, cluster: Cluster): Promise<void> {
+    const loss = lossOf(cluster.books(), counts, disaster.cut);
+    const { old, lost, listed } = loss;
     this.#lost.push(...lost);
-
-    const isOld = old.level <= LAST_SKIPPING_LEVEL;
-    await cluster.restore(distance, "the backup");
-    // 0.24.0 only protected the archive's other counters until its skipping ended.
-    const archived = isOld ? [] : numbersOf(old.calls.slice(counts.backedUp, counts.archived));
-    // A lost tenant without a list is created again from the shared definition, so that must still have its form.
-    const isSharedChanged = calls.some(({ command }) => changesForm(command) && Object(command).prefix === "A");
-    const hasCounter = (holding: Holding) => !isSharedChanged || cluster.books().sequence(prefixOf(holding));
-    const known = knownCounters(cluster.books(), archived.filter(hasCounter));
-    if (isOld) {
+    await cluster.restore(lost.length + disaster.margin, "the backup");
+    const known = knownCounters(cluster.books(), loss);
+    if (wasOld(loss)) {
       // The cluster is upgraded while it skips. Its sequences can only resume on their own after another restore.
       this.#isExact = false;
       await cluster.upgrade();
@@ -84,19 +99,11 @@ export class PauseProcedure {
       await cluster.restore(disaster.margin, "a new backup");
     }
     await cluster.check();
-
-    const tasks = tasksOf(calls, (call) => numbersOf([call]).filter((holding) => listed.includes(holding)));
-    const done = disaster.again === undefined ? 0 : Math.min(disaster.againAfter, tasks.length);
-    for (const task of tasks.slice(0, done)) await perform(task, cluster, this.#isExact);
-    if (disaster.again !== undefined) await cluster.restore(1, disaster.again);
-    for (const task of tasks.slice(disaster.again === "a new backup" ? done : 0))
-      await perform(task, cluster, this.#isExact);
+    const isRedone = await this.#redo(disaster, loss, cluster);
     await cluster.check();
 
     const books = cluster.books();
-    for (const holding of listed) known.add(counterName(holding.series));
     const isComplete = disaster.isComplete && listed.length === lost.length && this.#isExact;
-    this.#isExact = isComplete;
     for (const sequence of books.living) {
       // The API wouldn't let it resume as complete.
       if (isComplete) same(`what the complete lists of ${sequence.prefix} lack`, lackingIn(books, sequence), []);
@@ -105,26 +112,50 @@ export class PauseProcedure {
     await cluster.send(END_SKIPPING);
     await cluster.check();
 
-    for (const holding of lost.filter(({ series }) => known.has(counterName(series)))) {
+    for (const holding of lost.filter(({ series }) => isRedone && known.has(counterName(series)))) {
       pausesOf(books).lostNumbers.add(`${prefixOf(holding)} ${holding.text}`);
     }
-    if (!isOld) for (const sequence of books.living) checkGaps(sequence, old, isComplete);
-    const hasSameForms = !books.calls.slice(counts.backedUp).some(({ command }) => changesForm(command));
-    const unknown = [NEW_TENANT, ...(hasSameForms && !isOld ? ["A"] : [])].map((prefix) =>
-      request(prefix, NEW_SITE, ""),
-    );
-    const startsAnew = unknown.filter((one) => !known.has(counterName(findTarget(old, one))));
+    if (!wasOld(loss)) for (const sequence of books.living) checkGaps(sequence, old, isComplete);
     // A change carries counters up to its own day, so one that is redone later may raise more of them.
-    const isSameDay = calls.every(({ command, time }) => time === books.time || !changesForm(command));
-    this.#isExact &&= isSameDay;
-    const unchanged = this.#isExact ? [...this.#requests(books), ...unknown] : startsAnew;
-    for (const one of unchanged)
+    const isSameDay = loss.calls.every(({ command, time }) => time === books.time || !changesForm(command));
+    this.#isExact = isComplete && isSameDay;
+    const exact = this.#isExact ? [...this.#requests(books), request("A", NEW_SITE, "")] : [];
+    for (const one of [...exact, ...unknownCounters(books, loss)]) {
       same(
         `the next number of ${one.prefix} ${one.scope.site} ${one.documentDate}`,
         nextOf(books, one),
         nextOf(old, one),
       );
+    }
     if (disaster.drawsAtOnce) await this.drawEverywhere(cluster);
+  }
+
+  /**
+   * Redoes the lost changes and imports the lists. A second restore may interrupt that.
+   * @returns false if a change is rejected, because numbers that were skipped at once have passed its ranges
+   */
+  async #redo({ again, againAfter }: Disaster, loss: Loss, cluster: Cluster): Promise<boolean> {
+    const tasks = tasksOf(loss);
+    // A restore skips the archive's numbers under the backup's settings. That can raise a later floor above a number, as
+    // can a safety distance that was skipped before.
+    const hasArchive = loss.archived.length > 0 || again === "the backup again";
+    const mayFail = !this.#isExact || (hasArchive && loss.calls.some(({ command }) => command.kind === "configure"));
+    const perform = async (some: typeof tasks) => {
+      for (const task of some) {
+        if (!("kind" in task)) {
+          if (!(await importRow(task, cluster, mayFail))) this.#isExact = false;
+        } else if ((await cluster.send(task)).kind === "refused" && task.kind === "configure") {
+          insist(mayFail, "a lost change is rejected when it is redone");
+          this.#isExact = false;
+          return false;
+        }
+      }
+      return true;
+    };
+    if (again === undefined) return perform(tasks);
+    const isRedone = await perform(tasks.slice(0, againAfter));
+    await cluster.restore(1, again);
+    return again === "a new backup" ? isRedone && perform(tasks.slice(againAfter)) : perform(tasks);
   }
 
   /** Draws in every counter that has lost a number. The reference rejects any of its `lostNumbers`. */
@@ -161,53 +192,58 @@ function nextOf(books: Books, one: Request): number | undefined {
   return isRejected ? undefined : nextCounters(books, target, wanted)[0];
 }
 
-/** The names of the counters that the backup or the archive has, and of today's for each of their sites. */
-function knownCounters(books: Books, archived: readonly Holding[]): Set<string> {
+/** The names of the counters that the backup, the archive or a list has, and of today's for the sites of the first two. */
+function knownCounters(books: Books, loss: Loss): Set<string> {
+  // A lost tenant without a list is created again from the shared definition, so that must still have its form.
+  const isSharedChanged = loss.calls.some(({ command }) => changesForm(command) && Object(command).prefix === "A");
+  // 0.24.0 only protected the archive's other counters until its skipping ended.
+  const archived = loss.archived.filter((one) => !wasOld(loss) && (!isSharedChanged || books.sequence(prefixOf(one))));
   const known = [
-    ...books.living.flatMap((sequence) => [...sequence.series.values()]),
+    ...books.living.flatMap(({ series }) => [...series.values()]),
     ...archived.map(({ series }) => series),
   ];
-  const sites = [
-    ...known.map(({ sequence, scopeKey }) => [sequence.prefix, scopeKey.split("=")[1] ?? ""] as const),
-    ...books.living.map(({ prefix }) => [prefix, ""] as const),
-  ];
-  const today = sites
-    .filter(([prefix]) => books.sequence(prefix))
-    .map(([prefix, site]) => findTarget(books, request(prefix, site, "")));
-  return new Set([...known, ...today].map(counterName));
+  const today = books.living.flatMap(({ prefix }) => {
+    const sites = known.flatMap(
+      ({ sequence, scopeKey }) => (sequence.prefix === prefix && scopeKey.split("=")[1]) || [],
+    );
+    return ["", ...sites].map((site) => findTarget(books, request(prefix, site, "")));
+  });
+  return new Set([...known, ...today, ...loss.listed.map(({ series }) => series)].map(counterName));
 }
 
-/** The lost changes in their order. Numbers are imported before the next change of the form, and closes come last. */
-function tasksOf(calls: readonly Call[], rowsOf: (call: Call) => readonly Holding[]): (Command | Holding)[] {
+/** A new tenant, and a new site unless a change of the form has made every site continue above the distance. */
+function unknownCounters(books: Books, { old }: Loss): Request[] {
+  const settings = old.sequence("A")?.settings;
+  // After an earlier skip, a change may be rejected when it is redone.
+  if (JSON.stringify(books.sequence("A")?.settings) !== JSON.stringify(settings)) return [];
+  const hasNewSite = settings?.scope === "site" && books.sequence("A")?.version === 1;
+  return [NEW_TENANT, ...(hasNewSite ? ["A"] : [])].map((prefix) => request(prefix, NEW_SITE, ""));
+}
+
+/** The lost changes in their order. Numbers are imported before the next change of their form, and closes come last. */
+function tasksOf({ calls, listed }: Loss): (Command | Holding)[] {
   const tasks: (Command | Holding)[] = [];
   const rows: Holding[] = [];
-  for (const call of calls) {
-    const { command, result } = call;
-    rows.push(...rowsOf(call));
-    const restarts = "isNewSeries" in result;
+  for (const { command, result, id } of calls) {
+    rows.push(...listed.filter(({ drawId }) => drawId === id));
     const changesRanges = command.kind === "configure" && command.change.ranges !== undefined;
-    if (changesForm(command) || changesRanges || restarts) tasks.push(...rows.splice(0));
+    if (changesForm(command) || changesRanges || "isNewSeries" in result) tasks.push(...rows.splice(0));
     if (command.kind === "configure") tasks.push(command);
     if (command.kind === "reset" && result.kind === "reset") tasks.push({ ...command, period: result.period });
   }
   return [...tasks, ...rows, ...calls.map(({ command }) => command).filter(({ kind }) => kind === "closePeriod")];
 }
 
-async function perform(task: Command | Holding, cluster: Cluster, isExact: boolean): Promise<void> {
-  if ("kind" in task) {
-    const unconditional = { ...task };
-    Reflect.deleteProperty(unconditional, "expectedVersion");
-    await cluster.send(unconditional);
-    return;
-  }
-  const { counter, scope, date: documentDate, text } = task;
-  const { prefix, version: expectedVersion } = cluster.books().sequenceOrNew(prefixOf(task));
+/** @returns false if the rejection says that no draw will get the number */
+async function importRow(row: Holding, cluster: Cluster, mayLeaveOut: boolean): Promise<boolean> {
+  const { counter, scope, date: documentDate, text } = row;
+  const { prefix, version: expectedVersion } = cluster.books().sequenceOrNew(prefixOf(row));
   const result = await cluster.send(
     build.importing(prefix, counter, { provenance, scope, documentDate, expectedVersion }),
   );
-  // A safety distance that an earlier restore has skipped can raise a floor above the number.
-  if (!isExact && "detail" in result && result.detail.includes("leave it out")) return;
+  if (mayLeaveOut && "detail" in result && result.detail.includes("leave it out")) return false;
   same("the imported number", numbersIn(result)[0]?.text, text);
+  return true;
 }
 
 /** Until a counter draws, it passes no more than the lost one did. With complete lists, it has all of that one's numbers. */

@@ -31,8 +31,19 @@ export async function readOwedSkips(state: StateStore): Promise<OwedSkips | unde
     if (last !== NO_FLOOR) counters.push({ prefix, period, scopeKey, last });
   };
   for await (const row of eachRow(state, ALL_SERIES)) add(seriesOfRow(row));
-  for await (const row of eachRow(state, sequenceRange("deferred", undefined))) add(seriesOfDeferredSkip(row));
+  for (const skip of await readSkipsWithoutSeries(tables, state)) counters.push(skip);
   return counters.length > 0 || pause !== undefined ? { counters, pausedDistance: pause?.distance ?? 0 } : undefined;
+}
+
+/** The deferred skips of series that don't exist yet. @param state flushed */
+export async function readSkipsWithoutSeries(tables: SequenceTables, state: StateStore): Promise<OwedSkip[]> {
+  const skips: OwedSkip[] = [];
+  for await (const row of eachRow(state, sequenceRange("deferred", undefined))) {
+    const name = seriesOfDeferredSkip(row);
+    const last = owedUpTo(tables, name);
+    if (last !== NO_FLOOR) skips.push({ ...name, last });
+  }
+  return skips;
 }
 
 /** The last counter that a series has yet to skip for a restore; NO_FLOOR if there is none. */

@@ -15,7 +15,7 @@ import { scopeKeyOf } from "../../state/series-identity.js";
 import type { HistoryEnd } from "../../state/state.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { SequenceTables } from "../tables/tables.js";
-import { type OwedSkip, type OwedSkips, owedUpTo } from "./inherited-skips.js";
+import { type OwedSkip, type OwedSkips, owedUpTo, readSkipsWithoutSeries } from "./inherited-skips.js";
 import { planKnownSkip, type SkippedSeries, withResult } from "./known-numbers.js";
 import { type CandidateSeries, candidateSeries, definitionsOf, drawPosition, type Window } from "./known-series.js";
 import { byPrefix, counterId, mergeReaches, type Reach } from "./reaches.js";
@@ -60,6 +60,8 @@ interface Evidence {
   readonly known: readonly Reach[];
   readonly archived: readonly OwedSkip[];
   readonly replaced: readonly OwedSkip[];
+  /** What the restored state itself has yet to skip in series without a row. The lost data may have begun them. */
+  readonly unbegun?: readonly OwedSkip[];
 }
 
 const COUNTERS_PER_ENTRY = 500;
@@ -97,6 +99,9 @@ export async function pauseSequences(
   };
   // Series are found by scanning rows, which needs a flush.
   await node.flush();
+  for (const [prefix, unbegun] of byPrefix(pauses ? await readSkipsWithoutSeries(tables, state) : [])) {
+    evidence.set(prefix, { ...(evidence.get(prefix) ?? NO_EVIDENCE), unbegun });
+  }
   for await (const definition of pauses || evidence.size > 0 ? definitionsOf(state) : []) {
     const { prefix } = definition;
     const about = evidence.get(prefix) ?? NO_EVIDENCE;
@@ -183,7 +188,7 @@ function distanceAfterImports({ pause }: SequenceMachine, options: PauseOptions)
 function planSkips(
   tables: SequenceTables,
   restored: { readonly definition: Definition; readonly candidates: readonly CandidateSeries[] } | undefined,
-  { known, archived, replaced }: Evidence,
+  { known, archived, replaced, unbegun = [] }: Evidence,
   { distance, window }: PauseOptions,
 ): PauseSequence["counters"] {
   const counters = new Map<string, PauseSequence["counters"][number]>();
@@ -198,6 +203,10 @@ function planSkips(
   for (const reach of known) raise(reach, after(reach.highest, reach.definition), reach.issued);
   for (const skip of archived) raise(skip, after(skip.last));
   for (const skip of replaced) raise(skip, skip.last);
+  for (const skip of unbegun) {
+    if (restored === undefined || reaches(restored.definition, skip.period, skip.scopeKey))
+      raise(skip, after(skip.last));
+  }
   if (restored === undefined) return [...counters.values()];
 
   const { definition, candidates } = restored;

@@ -229,8 +229,8 @@ export function judgePause(books: Books, call: CallOf<"pauseSequence">): void {
 
 /** The pause begins with a restore's last command, or ends. */
 export function setDistance(books: Books, distance: number | undefined): void {
-  // A lost sequence that was created again has got its gap from the distance until now.
-  for (const { prefix } of pausesOf(books).distance === undefined ? [] : books.living) pauseOf(books, prefix);
+  // A lost sequence that was created again got its gap from the distance of that time.
+  for (const { prefix } of books.living) pauseOf(books, prefix);
   pausesOf(books).distance = distance;
 }
 
