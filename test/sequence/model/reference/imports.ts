@@ -40,7 +40,7 @@ import {
   scopeText,
   type Target,
 } from "./numbers.js";
-import { awaitsList, deferredSkip, followCounter } from "./pause.js";
+import { awaitsList, deferredSkip, followCounter, isPaused } from "./pause.js";
 import { isGranted, isGrantedOn, skipCounters } from "./ranges.js";
 
 /** Splits an import's numbers into new and known ones, and lists the reasons to reject it. */
@@ -233,7 +233,7 @@ function judgeNumbers(books: Books, call: Call<Import>): void {
   const last = command.first + (command.count - 1) * target.sequence.settings.step;
   if (end !== undefined && last >= end.counter) target.sequence.listEnds.delete(`${target.period}/${target.scopeKey}`);
   books.sequences.set(command.prefix, target.sequence);
-  noteTakeover(books, target, books.skips.length === 0);
+  noteTakeover(books, target, !isPaused(books, command.prefix));
   const hole = holeBeside(target, command);
   const reached = target.series?.current ?? -1;
   const { series, holdings } = enterNumbers(books, call, target, { state: "issued", expiresAt: 0 });
