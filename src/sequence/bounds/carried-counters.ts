@@ -76,12 +76,21 @@ export function appendCarried(
   return withinLimit([...kept, ...added], merge);
 }
 
-/** The carried counter that a draw for this date must stay above; NO_FLOOR if there is none. */
-export function carriedCounter({ definition, ledger }: Sequence, series: Series | undefined, date: CivilDate): number {
-  if (ledger.carried.length === 0) return NO_FLOOR;
+/**
+ * The carried counter that a draw for this date must stay above; NO_FLOOR if there is none.
+ * @param counts selects the carried counters to consider
+ */
+export function carriedCounter(
+  { definition, ledger }: Sequence,
+  series: Series | undefined,
+  date: CivilDate,
+  counts: (carried: CarriedCounter) => boolean,
+): number {
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
   let highest = NO_FLOOR;
-  for (const one of ledger.carried) if (binds(one, series, days)) highest = Math.max(highest, one.counter);
+  for (const one of ledger.carried) {
+    if (binds(one, series, days) && counts(one)) highest = Math.max(highest, one.counter);
+  }
   return highest;
 }
 

@@ -3,6 +3,7 @@ import { daysFromCivil, YEAR_MAX } from "../definition/civil-date.js";
 import { daysOfSeries } from "../definition/closed-periods.js";
 import { type Definition, isSameValue } from "../definition/definition.js";
 import { countUngranted } from "../definition/ranges.js";
+import { dayOfPeriod } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import { isSameForm } from "../definition-checks/uniqueness.js";
 import { reaches } from "../draws/select-series.js";
@@ -37,8 +38,7 @@ export function distanceAhead(
   const { ledger } = sequence;
   if (pauseOf(state, ledger.prefix) !== undefined) return NO_FLOOR;
   const skip = deferredSkipOf(state, { prefix: ledger.prefix, period, scopeKey }, series);
-  const lost = { ...ledger, carried: ledger.carried.filter(({ isLost }) => isLost) };
-  const carried = carriedCounter({ ...sequence, ledger: lost }, series, date);
+  const carried = carriedCounter(sequence, series, date, ({ isLost }) => isLost === true);
   return Math.max(skip?.last ?? NO_FLOOR, carried > (series?.guard ?? NO_FLOOR) ? carried : NO_FLOOR);
 }
 
@@ -67,10 +67,15 @@ export function pauseNewSequence(state: SequenceState, prefix: string): void {
 export function followCounter(state: SequenceState, name: SeriesRef, { index, time }: CommandContext): void {
   const { prefix, period, scopeKey } = name;
   const pause = state.restore()?.pause;
-  const definition = pause && pauseOf(state, prefix) && state.sequence(prefix)?.definition;
-  if (pause === undefined || definition === undefined) return;
-  const counter = currentCounter(definition, state.series(prefix, period, scopeKey), NO_FLOOR);
-  const last = distanceEnd(definition, counter, pause.distance, time);
+  const sequence = pause && pauseOf(state, prefix) && state.sequence(prefix);
+  if (pause === undefined || sequence === undefined) return;
+  const { definition } = sequence;
+  const series = state.series(prefix, period, scopeKey);
+  const date = dayOfPeriod(period, definition) ?? localDate(time, definition.zoneTransitions);
+  // The series now has numbers below what a change carried for lost draws. Only a skip records the gap in between.
+  const carried = carriedCounter(sequence, series, date, ({ isLost }) => isLost === true);
+  const counter = currentCounter(definition, series, NO_FLOOR);
+  const last = Math.max(carried, distanceEnd(definition, counter, pause.distance, time));
   extendSkip(state, { prefix, period, scopeKey }, { since: index, last, issued: NO_FLOOR });
 }
 

@@ -8,6 +8,7 @@ import type { NormalForms } from "../state/normalize.js";
 import { applyFloor, NO_FLOOR, nextCounter, type Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 import { carriedCounter } from "./carried-counters.js";
+import { deferredSkipOf } from "./deferred-skips.js";
 import { dormantSinceRestore } from "./dormant-counters.js";
 import { type PendingSkip, skipBeforeDraw, wasRaised } from "./skips.js";
 
@@ -59,11 +60,22 @@ export function locate(
   const found = state.series(definition.prefix, place.period, place.scopeKey);
   const firstDay = periodStartDays(place.date, definition);
   const issued = Math.max(floorFor(ledger, found, firstDay), highestOfOtherSpellings(state, definition, lookup, found));
-  const carried = carriedCounter(sequence, found, place.date);
+  const carried = ledger.carried.length === 0 ? NO_FLOOR : carriedBound(state, sequence, place, found);
   const doubtful = found === undefined ? dormantSinceRestore(state, sequence, firstDay) : NO_FLOOR;
   const floor = purpose === "draw" ? Math.max(issued, carried, doubtful) : issued;
   const pending = purpose === "draw" ? skipBeforeDraw(state, definition, place, found, floor, time) : undefined;
   return { found, issued, carried, floor, pending };
+}
+
+/** Leaves out a counter that was carried for lost draws if the series' deferred skip passes it, and records the gap. */
+function carriedBound(
+  state: SequenceState,
+  sequence: Sequence,
+  place: SeriesLookup["place"],
+  found: Series | undefined,
+): number {
+  const skip = deferredSkipOf(state, { ...place, prefix: sequence.ledger.prefix }, found);
+  return carriedCounter(sequence, found, place.date, (one) => !one.isLost || one.counter > (skip?.last ?? NO_FLOOR));
 }
 
 type Bounded = Pick<SeriesPosition, "found" | "floor" | "pending">;

@@ -289,3 +289,18 @@ t.test("below level 18, the commands that pause and resume a sequence are reject
   t.same(await world.rows(), rows);
   t.equal(sequence.number(), "A85");
 });
+
+t.test("after a redone change of scope and an import, the safety distance is listed as a gap", async (t) => {
+  const sequence = await restored({ template: "{SITE}-{SEQ}" });
+  await sequence.change({ scope: "site" });
+  importNumber(sequence, 85, "NY");
+  await sequence.endSkipping();
+  t.equal(sequence.number("NY"), "NY-186");
+  const { gaps } = await sequence.world.found(listGaps, {
+    prefix: PREFIX,
+    after: undefined,
+    limit: 10,
+    states: ["skipped"],
+  });
+  t.match(gaps, [{ first: 86, last: 185 }]);
+});

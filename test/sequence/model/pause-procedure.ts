@@ -103,6 +103,8 @@ export class PauseProcedure {
     await cluster.check();
 
     const books = cluster.books();
+    const isAllImported =
+      !wasOld(loss) && listed.every((row) => books.holdings(prefixOf(row)).some(({ text }) => text === row.text));
     const isComplete = disaster.isComplete && listed.length === lost.length && this.#isExact;
     for (const sequence of books.living) {
       // The API wouldn't let it resume as complete.
@@ -115,7 +117,7 @@ export class PauseProcedure {
     for (const holding of lost.filter(({ series }) => isRedone && known.has(counterName(series)))) {
       pausesOf(books).lostNumbers.add(`${prefixOf(holding)} ${holding.text}`);
     }
-    if (!wasOld(loss)) for (const sequence of books.living) checkGaps(sequence, old, isComplete);
+    if (isAllImported) for (const sequence of books.living) checkGaps(sequence, old, isComplete);
     // A change carries counters up to its own day, so one that is redone later may raise more of them.
     const isSameDay = loss.calls.every(({ command, time }) => time === books.time || !changesForm(command));
     this.#isExact = isComplete && isSameDay;

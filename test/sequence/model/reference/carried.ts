@@ -170,8 +170,13 @@ function binding({ sequence, series, days }: Place): Carried[] {
 }
 
 /** Draws continue above this counter; -1 if no reset was carried over. */
-export function carriedTo(place: Place, onlyLost = false): number {
-  return Math.max(-1, ...binding(place).flatMap(({ counter, isLost }) => (isLost || !onlyLost ? counter : [])));
+export function carriedTo(place: Place, counts: (carried: Carried) => boolean): number {
+  return Math.max(
+    -1,
+    ...binding(place)
+      .filter(counts)
+      .map(({ counter }) => counter),
+  );
 }
 
 function nearestDay(books: Books, sequence: Sequence, { first, last }: Days): string {

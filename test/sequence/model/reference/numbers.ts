@@ -67,6 +67,7 @@ export function findTarget(books: Books, wanted: Pick<Wanted, "prefix" | "scope"
   const series = findSeries(sequence, period, scopeKey);
   const floor = days.first > sequence.floor.lastDate ? -1 : sequence.floor.counter;
   const guard = Math.max(series?.guard ?? -1, series?.floor === sequence.floor ? -1 : floor);
+  const skipsTo = deferredSkip(books, { sequence, period, scopeKey })?.last ?? -1;
   return {
     sequence,
     date,
@@ -77,7 +78,8 @@ export function findTarget(books: Books, wanted: Pick<Wanted, "prefix" | "scope"
     series,
     floor,
     guard,
-    carried: carriedTo({ sequence, series, days }),
+    // A deferred skip that passes the counter for lost draws records a gap instead.
+    carried: carriedTo({ sequence, series, days }, ({ isLost, counter }) => !isLost || counter > skipsTo),
     doubtful: doubtfulCounter(books, { sequence, series, days }),
   };
 }

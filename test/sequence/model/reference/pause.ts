@@ -152,7 +152,13 @@ export function followCounter(books: Books, call: Call, counter: CounterName & {
   const { settings } = sequence;
   const current = currentOf(sequence, counter);
   const slots = countersForDistance(settings, current + 1, distance, books.today(sequence));
-  extendSkip(books, call, { sequence, period, scopeKey }, current + slots * settings.step);
+  const place = {
+    sequence,
+    series: findSeries(sequence, period, scopeKey),
+    days: daysInUse(sequence, counter) ?? ALL_DAYS,
+  };
+  const carried = carriedTo(place, ({ isLost }) => isLost === true);
+  extendSkip(books, call, { sequence, period, scopeKey }, Math.max(carried, current + slots * settings.step));
 }
 
 /** Runs once the sequence has its new settings. */
@@ -195,7 +201,7 @@ function followRanges(books: Books, call: Call, sequence: Sequence, before: Sett
 /** Where the distance ends that a resumed sequence's counter has yet to pass; -1 if there is none. */
 export function distanceAhead(books: Books, target: Target): number {
   if (awaitsResumption(books, target.sequence.prefix)) return -1;
-  const carried = carriedTo(target, true);
+  const carried = carriedTo(target, ({ isLost }) => isLost === true);
   return Math.max(deferredSkip(books, target)?.last ?? -1, carried > (target.series?.guard ?? -1) ? carried : -1);
 }
 
