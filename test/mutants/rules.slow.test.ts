@@ -63,7 +63,7 @@ const FROM: Readonly<Record<string, number>> = {
   "redone-twice": 151,
   "pause-archive": 39,
   "pause-import": 22,
-  "pause-reset": 339,
+  "pause-new": 18,
   "pause-change": 159,
   "pause-ranges": 46,
   "disaster-unnamed": 3,

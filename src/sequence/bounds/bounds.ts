@@ -28,7 +28,14 @@ export {
   rejectsImportsAboveCounter,
   type UnfinishedImport,
 } from "./list-ends.js";
-export { distanceAhead, followChange, followCounter, pauseNewSequence, pauseSequence, resumeSequence } from "./pause.js";
+export {
+  distanceAhead,
+  followChange,
+  followCounter,
+  pauseNewSequence,
+  pauseSequence,
+  resumeSequence,
+} from "./pause.js";
 export {
   firstFresh,
   firstSlot,

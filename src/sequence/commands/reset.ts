@@ -163,8 +163,10 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
  * Rejects a reset into the safety distance that a resumed sequence has yet to skip. A format that is new since then is
  * exempt, because no lost draw can have used it.
  */
-function distanceRefusal({ form }: Ledger, { newValue, force }: Reset, last: number): Refused | undefined {
-  if (force || form.highest === NOTHING_ISSUED || newValue >= last) return undefined;
+function distanceRefusal({ form, highest }: Ledger, { newValue, force }: Reset, last: number): Refused | undefined {
+  // A lost sequence that was created again has no numbers in any format.
+  const isFormatNew = form.highest === NOTHING_ISSUED && highest !== NOTHING_ISSUED;
+  if (force || isFormatNew || newValue >= last) return undefined;
   return refused("CONFLICT", "newValue", "resetBelowDistance", { last, newValue });
 }
 

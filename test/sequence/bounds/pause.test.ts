@@ -4,7 +4,7 @@ import { beyond, readReaches } from "../../../src/sequence/machine/restore/reach
 import { listGaps, listPaused, readIncompleteness } from "../../../src/sequence/public/queries.js";
 import { ChangingSequence, PREFIX, scopeOf } from "../draws/changing-sequence.js";
 import { END_SKIPPING, LAST_SKIPPING_LEVEL, restore, resume } from "../restores.js";
-import { batch, configure, importing, NOBODY, type NumberingWorld } from "../world.js";
+import { batch, configure, importing, NOBODY, type NumberingWorld, reset } from "../world.js";
 
 // Worked examples of src/sequence/bounds/pause.ts and deferred-skips.ts. Unless a test says otherwise, the backup ends at
 // 84, and the safety distance is 100.
@@ -303,4 +303,11 @@ t.test("after a redone change of scope and an import, the safety distance is lis
     states: ["skipped"],
   });
   t.match(gaps, [{ first: 86, last: 185 }]);
+});
+
+t.test("a reset that creates a lost tenant after the pause needs force below the archive's numbers", async (t) => {
+  const sequence = await backup(BY_SITE);
+  await restoreWithArchive(sequence, (lost) => lost.drawn(batch(TENANTS, 5, { scope: HQ })));
+  await sequence.endSkipping();
+  t.match(sequence.world.refused(reset(TENANTS, 0, { scope: HQ })), { code: "CONFLICT", detail: /105/ });
 });

@@ -90,15 +90,10 @@ export const FAMILY_MUTANTS: readonly Mutant[] = [
     "followCounter(books, call, findTarget(books, call.command))",
     "",
   ),
-  unnoticed(
-    mutant(
-      "pause-reset",
-      "the safety distance doesn't follow a redone reset",
-      "commands/reset",
-      "if (skip !== undefined || carriesLost)",
-      "if (false)",
-    ),
-    "pause",
+  mutant(
+    "pause-reset",
+    "the safety distance doesn't follow a redone reset",
+    "commands/reset",
     "if (skip !== undefined || carriesLost)",
     "if (false)",
   ),
