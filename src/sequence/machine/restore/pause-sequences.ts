@@ -201,12 +201,9 @@ function planSkips(
   const after = (counter: number, definition = restored?.definition) =>
     definition === undefined ? counter + distance : distanceEnd(definition, counter, distance, window.to);
   for (const reach of known) raise(reach, after(reach.highest, reach.definition), reach.issued);
-  for (const skip of archived) raise(skip, after(skip.last));
+  const isReachable = ({ period, scopeKey }: SeriesRef) => !restored || reaches(restored.definition, period, scopeKey);
+  for (const skip of [...archived, ...unbegun.filter(isReachable)]) raise(skip, after(skip.last));
   for (const skip of replaced) raise(skip, skip.last);
-  for (const skip of unbegun) {
-    if (restored === undefined || reaches(restored.definition, skip.period, skip.scopeKey))
-      raise(skip, after(skip.last));
-  }
   if (restored === undefined) return [...counters.values()];
 
   const { definition, candidates } = restored;
