@@ -1,13 +1,17 @@
 import t from "tap";
-import { OPERATOR_MUTANTS } from "../server/recovery/operators/mutants.js";
+import { CHAIN_MUTANTS, OPERATOR_MUTANTS } from "../server/recovery/operators/mutants.js";
 import { RARE_HISTORIES } from "../server/recovery/operators/rare-histories.js";
 import { playHistory, type Script } from "../server/recovery/operators/run.js";
+import { playChain } from "../server/recovery/restore-chain.js";
 import { withMutatedModule } from "../simulation/mutants/mirror.js";
 
 // Plants bugs, to prove that the operator histories (../server/recovery/operators/many-histories.slow.test.ts) can detect them.
 
 type OperatorsModule = typeof import("../server/recovery/operators/run.js");
 const OPERATORS = "test/server/recovery/operators/run.js";
+
+type ChainModule = typeof import("../server/recovery/restore-chain.js");
+const CHAIN = "test/server/recovery/restore-chain.js";
 
 const HISTORIES_MAX = 300;
 /**
@@ -23,6 +27,8 @@ const FROM: Readonly<Record<string, number>> = {
   "both-given-up": 7,
   "until-jump": 32,
   "lone-stop": 3,
+  "restart-forgets": 112,
+  "unused-skip": 219,
 };
 
 for (const { title, script, patches } of RARE_HISTORIES) {
@@ -43,6 +49,19 @@ for (const mutant of OPERATOR_MUTANTS) {
       findFailure(mutated, { seed: from, nodes: mutant.bug === "lone-stop" ? 3 : 1 }),
     );
     t.ok(found !== undefined, found ?? "no history fails");
+  });
+}
+
+for (const mutant of CHAIN_MUTANTS) {
+  t.test(`the chains of restores detect the bug when ${mutant.name}`, async (t) => {
+    const from = FROM[mutant.bug] ?? 1;
+    const found = await withMutatedModule(mutant, CHAIN, async (mutated: ChainModule) => {
+      for (let seed = from; seed < from + HISTORIES_MAX; seed++) {
+        if ((await mutated.playChain(seed)) !== undefined && (await playChain(seed)) === undefined) return seed;
+      }
+      return undefined;
+    });
+    t.ok(found !== undefined, found === undefined ? "no chain fails" : `seed ${found}`);
   });
 }
 

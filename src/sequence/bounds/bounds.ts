@@ -14,7 +14,7 @@ export {
   withinLimit,
 } from "./carried-counters.js";
 export { carryOver } from "./carry-over.js";
-export { deferredSkipOf, distanceEnd } from "./deferred-skips.js";
+export { deferredSkipOf, distanceEnd, putDeferredSkip } from "./deferred-skips.js";
 export {
   advanceToEnd,
   ENDS_MAX,

@@ -10,6 +10,7 @@ import {
   openEnd,
   openSeries,
   pauseOf,
+  putDeferredSkip,
   raisedToCarried,
   recordSkip,
   resetToRemember,
@@ -31,6 +32,7 @@ import { createSequence } from "../draws/allocate.js";
 import { noteTakeover } from "../draws/earlier-periods.js";
 import { dateRefusal, scopeRefusal } from "../draws/select-series.js";
 import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
+import { lastIssued } from "../slots/fills.js";
 import { freezePool } from "../slots/pool.js";
 import { dateReset, frozenResetRefusal } from "../slots/slot-dates.js";
 import { isFormUnused, type Ledger, NOTHING_ISSUED, recordFormat, type Sequence } from "../state/ledger.js";
@@ -144,6 +146,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   if (violation !== undefined) return violation;
   if (state.sequence(prefix) === undefined) createSequence(state, sequence);
   const series = openSeries(state, sequence, place, position, !plan.newEpoch);
+  const issuedBefore = lastIssued(state, series);
   giveUpList(state, series, reset);
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealRun(series, run));
@@ -155,7 +158,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   noteTakeover(sequence, place.date, newValue > 0, context);
   const carriesLost = ledger.carried.some(({ isLost }) => isLost);
   const done = finishMove(state, target, series, { ...plan, carried: position.carried }, context);
-  moveDeferredSkip(state, series, { ...plan, carriesLost }, context);
+  moveDeferredSkip(state, series, { ...plan, carriesLost, issuedBefore }, context);
   return done;
 }
 
@@ -174,18 +177,28 @@ function distanceRefusal({ form, highest }: Ledger, { newValue, force }: Reset, 
  * During the pause, a reset may repeat a lost one, so the safety distance follows it. Afterwards it decides the next
  * number, so it ends the skip if it goes below that.
  * @param plan.carriesLost a carried counter protects the series instead of a skip, and the reset may have freed it
+ * @param plan.issuedBefore the last number of the series before the reset
  */
 function moveDeferredSkip(
   state: SequenceState,
   series: Series,
-  { newEpoch, carriesLost }: SeriesReset & { readonly carriesLost: boolean },
+  {
+    newEpoch,
+    isNewSeries,
+    carriesLost,
+    issuedBefore,
+  }: SeriesReset & { readonly carriesLost: boolean; readonly issuedBefore: number },
   context: CommandContext,
 ): void {
   const skip = deferredSkipOf(state, series, series);
   const isPaused = pauseOf(state, series.prefix) !== undefined;
-  // An empty skip stays, because the draw that makes it also stops reusing released numbers.
-  if (skip !== undefined && (newEpoch || (!isPaused && series.current < skip.last))) {
-    state.putSeries(Object.assign(series, { deferredSkip: { ...skip, last: NO_FLOOR, issued: NO_FLOOR } }));
+  if (skip !== undefined && isPaused && isNewSeries === true) {
+    // The skip may stand for numbers of the new format that the archive has, or that an earlier restore lost. So it
+    // stays, and only a number that was imported in the old format is no longer awaited.
+    if (skip.issued <= issuedBefore) putDeferredSkip(state, series, series, { ...skip, issued: NO_FLOOR });
+  } else if (skip !== undefined && (newEpoch || (!isPaused && series.current < skip.last))) {
+    // An empty skip stays, because the draw that makes it also stops reusing released numbers.
+    putDeferredSkip(state, series, series, { ...skip, last: NO_FLOOR, issued: NO_FLOOR });
   }
   if (skip !== undefined || carriesLost) followCounter(state, series, context);
 }

@@ -91,30 +91,35 @@ t.test("a restore brings back all that a large and a quiet sequence lost", { ski
   t.match(await office.tryToDraw("INV"), PAUSED);
 
   const trail = await office.trail();
-  t.match(await timed("again", () => office.shell(`${FINISH} --yes`)), { code: 0, output: "The skipping has ended" });
+  t.match(await timed("again", () => office.shell(`${FINISH} --yes`)), { code: 0, output: "The pause has ended" });
   t.same(await office.trail(), trail, "a second run changes no sequence");
   await checkBooks(t, office, books);
 });
 
-t.test("with a distance of 1, a list without this year or a sequence keeps draws paused", { skip }, async (t) => {
-  const office = await openOffice(t);
-  const books = await keepBooks(t, office, SMALL);
-  await office.restore("1");
-  const finishAfter = (line: string) => office.shell(`${line}; ${FINISH} --yes`);
-  t.match(await finishAfter(EXPORT.replace(" > ", " --sequence INV > ")), {
-    code: 4,
-    output: /from Folio in acme:CN,/,
-  });
-  const lastYear = OLD.slice(0, 4);
-  t.match(await finishAfter(`${EXPORT}; sed -i.old /^CN${lastYear}/d billing.csv`), {
-    code: 4,
-    output: new RegExp(`in no list \\(\\d+ of ${lastYear}\\)`),
-  });
-  t.match(await office.tryToDraw("INV"), PAUSED);
-  t.has(await finishAfter(EXPORT), { code: 0 });
-  t.same((await office.folio("gaps INV --state skipped")).gaps, [], "a distance of 1 leaves no gap");
-  await checkBooks(t, office, books);
-});
+t.test(
+  "a list without last year or a sequence keeps it paused, and a complete one leaves no gap",
+  { skip },
+  async (t) => {
+    const office = await openOffice(t);
+    const books = await keepBooks(t, office, SMALL);
+    await office.restore("100");
+    const finishAfter = (line: string) => office.shell(`${line}; ${FINISH} --yes --complete INV,acme:CN`);
+    t.match(await finishAfter(EXPORT.replace(" > ", " --sequence INV > ")), {
+      code: 4,
+      output: /acme:CN/,
+    });
+    t.match(await office.tryToDraw("INV"), PAUSED, "a forgotten list keeps every sequence paused");
+    const lastYear = OLD.slice(0, 4);
+    t.match(await finishAfter(`${EXPORT}; sed -i.old /^CN${lastYear}/d billing.csv`), {
+      code: 4,
+      output: new RegExp(`in no list \\(\\d+ of ${lastYear}\\)`),
+    });
+    t.match(await office.tryToDraw("acme:CN"), PAUSED);
+    t.has(await finishAfter(EXPORT), { code: 0 });
+    await checkBooks(t, office, books);
+    for (const prefix of ["INV", "acme:CN"]) t.same((await office.folio(`gaps ${prefix} --state skipped`)).gaps, []);
+  },
+);
 
 t.test("a rehearsal finds a wrong list, and leaves production alone", { skip }, async (t) => {
   const office = await openOffice(t);

@@ -7,8 +7,10 @@ import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapsh
 import { SnapshotEncoder, type SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow } from "../../../src/raft/storage/state-store.js";
 import type { Command } from "../../../src/sequence/command.js";
+import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import { readReaches } from "../../../src/sequence/machine/restore/reaches.js";
 import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
+import type { Query } from "../../../src/sequence/public/queries.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { type Archive, markLineage } from "../../../src/server/recovery/archive/histories.js";
 import { nameFull, readCatalog } from "../../../src/server/recovery/archive/layout.js";
@@ -61,6 +63,10 @@ export class MemoryCluster {
     return cluster;
   }
 
+  get machine(): SequenceMachine {
+    return this.#node.machine;
+  }
+
   descendsFrom(other: MemoryCluster): boolean {
     return this === other || this.predecessors.includes(other.id);
   }
@@ -69,6 +75,13 @@ export class MemoryCluster {
     const [result] = await this.#node.run([command], time);
     if (result === undefined || result.kind === "refused") throw new Error(`rejected: ${JSON.stringify(result)}`);
     return result;
+  }
+
+  async query<Fields, Answer>(query: Query<Fields, Answer>, fields: NoInfer<Fields>): Promise<Awaited<Answer>> {
+    await this.#node.flush();
+    const host = { pause: () => Promise.resolve(), appliedIndex: () => this.#node.end.index, setBackMs: () => 0 };
+    const queries = new SequenceQueries(this.#stores.state, this.machine, host);
+    return await queries.run(query, fields, this.#node.time, NEWEST_LEVEL);
   }
 
   async backUp(): Promise<Backup> {

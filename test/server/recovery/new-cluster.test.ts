@@ -9,7 +9,7 @@ const REPORT = {
   clusterTime: 0,
   series: [],
   safetyDistance: 0,
-  firstUseDistance: undefined,
+  isPaused: false,
   lastCursor: undefined,
   revoked: [],
 };

@@ -1,8 +1,11 @@
 import t from "tap";
-import { configure, draw, fullNumbers, NOVEMBER } from "../../sequence/world.js";
+import { readIncompleteness } from "../../../src/sequence/public/queries.js";
+import { batch, configure, draw, fullNumbers, importing, NOVEMBER, reset } from "../../sequence/world.js";
 import { MemoryCluster, readArchive, restoreBackup } from "./memory-cluster.js";
+import { END_PAUSE, resume } from "./resuming.js";
 
 async function drawAt(cluster: MemoryCluster, time: number) {
+  await cluster.run(resume("A"), time);
   const result = await cluster.run(draw("A"), time);
   return result.kind === "drawn" ? fullNumbers(result) : result;
 }
@@ -33,4 +36,46 @@ t.test("a restore without a distance inherits the pending skips of a competing h
   });
   // The backup ends at A-1, and the competing restore's distance of 10 skips A-2 to A-11.
   t.same(await drawAt(restored, NOVEMBER + 5000), ["A-12"]);
+});
+
+const FORMAT = configure("A", { template: "A-{SEQ}", resetRule: "never" });
+const restoring = (letter: string, safetyDistance: number) => ({
+  clusterId: letter.repeat(32),
+  safetyDistance,
+  now: NOVEMBER,
+});
+
+t.test("a second restore adds its distance to the pending skip of a sequence that is still lost", async (t) => {
+  const original = await MemoryCluster.create("a".repeat(32));
+  await original.run(draw("OTHER"), NOVEMBER);
+  const early = await original.backUp();
+  for (const command of [FORMAT, batch("A", 5)]) await original.run(command, NOVEMBER);
+  const later = await readArchive([await original.backUp()], early);
+  const first = await restoreBackup(early, { ...restoring("b", 10), later });
+  const paused = await first.backUp();
+  await first.run(FORMAT, NOVEMBER);
+  t.same(await drawAt(first, NOVEMBER), ["A-16"]);
+
+  const second = await restoreBackup(paused, restoring("c", 1));
+  for (const command of [resume("OTHER"), END_PAUSE, FORMAT]) await second.run(command, NOVEMBER);
+  t.same(await drawAt(second, NOVEMBER), ["A-17"]);
+});
+
+t.test("after a second restore during the pause, both distances follow an import", async (t) => {
+  const original = await MemoryCluster.create("a".repeat(32));
+  await original.run(draw("OTHER"), NOVEMBER);
+  const first = await restoreBackup(await original.backUp(), restoring("b", 10));
+  const second = await restoreBackup(await first.backUp(), restoring("c", 5));
+  for (const command of [FORMAT, importing("A", 1)]) await second.run(command, NOVEMBER);
+  t.same(await drawAt(second, NOVEMBER), ["A-17"]);
+});
+
+t.test("replaced data that ends before a counter restarted doesn't keep a list from being complete", async (t) => {
+  const original = await MemoryCluster.create("a".repeat(32));
+  for (const command of [FORMAT, batch("A", 5)]) await original.run(command, NOVEMBER);
+  const behind = await original.backUp();
+  for (const command of [configure("A", { template: "B-{SEQ}" }), reset("A", 0), draw("A")])
+    await original.run(command, NOVEMBER);
+  const restored = await restoreBackup(await original.backUp(), restoring("b", 10), behind);
+  t.same((await restored.query(readIncompleteness, { prefix: "A" })).lacking, []);
 });

@@ -10,8 +10,10 @@ import { type NewCluster, recoverNewCluster } from "../../../src/server/recovery
 import { possibleLoss } from "../../../src/server/recovery/recover.js";
 import { allMachines } from "../../../src/server/recovery/state-machines.js";
 import { LogWriter } from "../../raft/state-machine/sequence-node.js";
-import { batch, configure, draw } from "../../sequence/world.js";
+import { batch, configure, counters, draw } from "../../sequence/world.js";
 import { close, Directory, leadAlone, leave, replicatedOf } from "./directory.js";
+import { goOn } from "./old-cluster.js";
+import { resume } from "./resuming.js";
 
 // Tests `folio recover --new-cluster` on in-memory disks. `leave` writes what a surviving node left behind, and
 // `survey` reads it. The cluster ids are hexadecimal words: "c0ffee" is the lost cluster, and "facade" and "decade" are
@@ -143,17 +145,15 @@ t.test(
   },
 );
 
-/**
- * The counters of INV's series for 21 November, which began after the newest entry, and of PO, which already existed.
- */
-function skippedIn(stores: Stores): { readonly between: number; readonly known: number } {
-  const { tables } = replicatedOf(stores).machine;
-  const counterOf = (prefix: string, period: string) => tables.series(prefix, period, "")?.current ?? 0;
-  return { between: counterOf("INV", "2026-11-21"), known: counterOf("PO", "") };
+/** Resumes both sequences. @returns the next counters of INV for 21 November, which is after the newest entry, and of PO */
+async function nextCounters(stores: Stores): Promise<readonly number[]> {
+  const draws = [draw("INV", { documentDate: "2026-11-21" }), draw("PO")];
+  const results = await goOn(stores, [resume("INV"), resume("PO"), ...draws]);
+  return results.flatMap((result) => (result.kind === "drawn" ? counters(result) : []));
 }
 
 t.test(
-  "recovery is atomic if killed at any point, and a retry still advances the counters by the full safety distance",
+  "recovery is atomic if killed at any point, and after a retry the counters still skip the full safety distance",
   async (t) => {
     const seen = new Set<string>();
     for (let work = 0; work < 1000; work++) {
@@ -177,11 +177,12 @@ t.test(
       const later = { ...CLUSTER, now: first.now + DAY_MS, clusterId: "decade", safetyDistance: 3 };
       const report = await recoverNewCluster(again, later, directory.planKeeper());
       t.equal(report.configuration.clusterId, "decade");
-      const { between, known } = skippedIn(again);
-      t.ok(between >= 10, `the day between skipped up to ${between}, after ${work}`);
-      t.ok(known >= 11, `known series skipped up to ${known}, after ${work}`);
       t.equal(directory.plan, undefined);
       checkChain(again, report.end.index);
+      const [between = 0, known = 0] = await nextCounters(again);
+      t.ok(between > 10, `the day between continues at ${between}, after ${work}`);
+      t.ok(known > 11, `a known series continues at ${known}, after ${work}`);
+      t.ok(known <= 22, "the distance is skipped at most once for each run");
       await close(again);
       if (outcome === "done") break;
     }
@@ -189,37 +190,21 @@ t.test(
   },
 );
 
-t.test(
-  "recovery advances every series by the safety distance, and records the skipped numbers in the journal",
-  async (t) => {
-    const { directory, stores } = await survivor();
-    const report = await recoverNewCluster(stores, { ...CLUSTER, safetyDistance: 20 }, directory.planKeeper());
-    t.match(report.series, [
-      {
-        prefix: "INV",
-        period: "2026",
-        scopeKey: "",
-        isKnown: true,
-        outcome: { range: { first: 7, last: 26 }, slots: 20 },
-      },
-      { prefix: "PO", period: "", outcome: { kind: "skipped", range: { first: 2, last: 21 }, isLast: false } },
-    ]);
-    await close(stores);
-    const next = directory.open();
-    const { machine, replicated } = replicatedOf(next);
-    t.equal(machine.tables.series("INV", "2026", "")?.current, 26);
-    t.equal(replicated.applied.index, report.end.index);
-    // The last entry records the recovery itself. The one before it holds the reset that advanced PO's counter.
-    const block = readJournal(next.state, report.end.index - 1);
-    const [outcome] = (block?.commands ?? []).map(({ payload, record, ordinal }) =>
-      machine.outcomeOf(payload, record, { index: block?.index ?? 0, ordinal, time: block?.time ?? 0 }),
-    );
-    t.match(outcome, { kind: "reset", prefix: "PO", skipped: { first: 2, last: 21 } });
-    t.equal(block?.time, CLUSTER.now);
-    await leadAlone(next);
-    await close(next);
-  },
-);
+t.test("a recovery pauses every sequence, and each skips the safety distance at its next draw", async (t) => {
+  const { directory, stores } = await survivor();
+  const report = await recoverNewCluster(stores, { ...CLUSTER, safetyDistance: 20 }, directory.planKeeper());
+  t.same([report.isPaused, report.series], [true, []]);
+  await close(stores);
+  const next = directory.open();
+  const { machine, replicated } = replicatedOf(next);
+  t.same([machine.isPaused("INV"), machine.isPaused("PO")], [true, true]);
+  t.equal(machine.tables.series("INV", "2026", "")?.current, 6);
+  t.equal(replicated.applied.index, report.end.index);
+  t.equal(readJournal(next.state, report.end.index)?.time, CLUSTER.now);
+  await leadAlone(next);
+  t.same(await nextCounters(next), [27, 22]);
+  await close(next);
+});
 
 t.test("a learner can be recovered too, with a warning that it may be behind", async (t) => {
   const { directory, stores } = await survivor({ kind: "learner" });

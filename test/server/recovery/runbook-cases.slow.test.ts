@@ -17,15 +17,16 @@ const invoice = (counter: number) => `INV-${String(counter).padStart(4, "0")}`;
 const invoicesUpTo = (last: number) => Array.from({ length: last }, (_, index) => row(invoice(index + 1)));
 
 /** A paused node, restored from a backup that ends at INV-0084, CN-0001. */
-async function restoredAt84(t: Test, distance = "100") {
+async function restoredAt84(t: Test) {
   const world = await archiveWorld(t);
   const env = { PORT: String((await freePorts(1, "127.0.0.1"))(1).rest) };
   let node = await world.start("node", env);
   const folio = (line: string) => node.folio(...line.split(" "));
   for (const prefix of ["INV", "CN"])
     await folio(`config set ${prefix} --template {PREFIX}-{SEQ:4} --reset-rule never`);
-  await node.draw("CN", { documentRef: "for-CN-0001" });
-  for (let counter = 1; counter <= 84; counter++) await node.draw("INV", { documentRef: `for-${invoice(counter)}` });
+  await node.drawUnlessPaused("CN", { documentRef: "for-CN-0001" });
+  for (let counter = 1; counter <= 84; counter++)
+    await node.drawUnlessPaused("INV", { documentRef: `for-${invoice(counter)}` });
 
   const restore = async (...options: string[]) => {
     await node.stop();
@@ -33,7 +34,7 @@ async function restoredAt84(t: Test, distance = "100") {
     node = await world.start("node", env);
     await until(() => node.backend.cluster().ready);
   };
-  await restore("--safety-distance", distance);
+  await restore("--safety-distance", "100");
   const withList = async (command: readonly string[], rows: readonly string[], options: string) => {
     await writeFile(world.path("list.csv"), [HEADER, ...rows].join("\n"));
     return node.folio(...command, world.path("list.csv"), ...`${options} -o table`.trim().split(" "));
@@ -55,7 +56,7 @@ t.test("a forgotten list keeps the draws paused, although the other repairs are 
   t.match(await finish(invoices, ""), { code: 4, stdout: /CN-0001.*Imported: 2\. Voided: 1\./s });
   await t.rejects(draw(), PAUSED);
   t.match(await finish([...invoices, row("CN-0001", { sequence: "CN" })], ""), { code: 0 });
-  t.same([await draw("for-INV-0086"), await draw()], [86, 185]);
+  t.same([await draw("for-INV-0086"), await draw()], [86, 187]);
 });
 
 t.test("a restore with --until undoes the import of a wrong list, and pauses again", async (t) => {
@@ -66,34 +67,39 @@ t.test("a restore with --until undoes the import of a wrong list, and pauses aga
     row("INV-0085", { document: "x" }),
   ];
   t.match(await finish(staging), { code: 0, stdout: "Imported: 1. Voided: 1." });
-  t.equal(await draw("for-INV-0185"), 185, "a client draws before the mistake is noticed");
+  t.equal(await draw("for-INV-0186"), 186, "a client draws before the mistake is noticed");
 
   await restore("--safety-distance", "100", "--until", beforeImport);
   await t.rejects(draw(), PAUSED);
-  t.match(await finish([...invoicesUpTo(85), row("INV-0185")]), { code: 0, stdout: "Imported: 2. Voided: 0." });
-  t.same([await draw("for-INV-0080"), await draw("for-INV-0085"), await draw("for-INV-0185")], [80, 85, 185]);
+  t.match(await finish([...invoicesUpTo(85), row("INV-0186")]), { code: 0, stdout: "Imported: 2. Voided: 0." });
+  t.same([await draw("for-INV-0080"), await draw("for-INV-0085"), await draw("for-INV-0186")], [80, 85, 186]);
   t.match(await folio("find INV --document-ref x"), { code: 3 }, "staging's document is gone");
 });
 
-t.test("with a distance of 1, the next number follows the list's last", async (t) => {
-  const { finish, draw } = await restoredAt84(t, "1");
-  t.match(await finish(invoicesUpTo(90)), { code: 0 });
+t.test("with --complete, the next number follows the list's last", async (t) => {
+  const { finish, draw } = await restoredAt84(t);
+  t.match(await finish(invoicesUpTo(90), "--except CN --complete INV"), { code: 0 });
   t.equal(await draw(), 91);
 });
 
 const IN_TWO_FORMATS = [...invoicesUpTo(85), row("RE-0086")];
 
-t.test("a lost format and a lost close are redone during the pause, between imports", async (t) => {
-  const { finish, folio, draw, next } = await restoredAt84(t);
-  const keepPaused = () => finish(IN_TWO_FORMATS, "--except CN --keep-paused");
-  t.match(await keepPaused(), { code: 4, stdout: /never issued.*RE-0086.*Imported: 1\./s });
-  t.match(await folio("config set INV --template RE-{SEQ:4}"), { code: 0 });
-  t.match(await keepPaused(), { code: 0, stdout: "Imported: 1." });
-  t.match(await folio("periods close INV 2020-01 --reason redone"), { code: 0 });
-  await t.rejects(draw(), PAUSED);
-  t.match(await finish(IN_TWO_FORMATS), { code: 0 });
-  t.equal(await next(), "RE-0185");
-});
+for (const [options, number] of [
+  ["--except CN", "RE-0187"],
+  ["--except CN --complete INV", "RE-0087"],
+]) {
+  t.test(`after a lost format and close are redone between imports, ${options} leads to ${number}`, async (t) => {
+    const { finish, folio, draw, next } = await restoredAt84(t);
+    const keepPaused = () => finish(IN_TWO_FORMATS, "--except CN --keep-paused");
+    t.match(await keepPaused(), { code: 4, stdout: /never issued.*RE-0086.*Imported: 1\./s });
+    t.match(await folio("config set INV --template RE-{SEQ:4}"), { code: 0 });
+    t.match(await keepPaused(), { code: 0, stdout: "Imported: 1." });
+    t.match(await folio("periods close INV 2020-01 --reason redone"), { code: 0 });
+    await t.rejects(draw(), PAUSED);
+    t.match(await finish(IN_TWO_FORMATS, options), { code: 0 });
+    t.equal(await next(), number);
+  });
+}
 
 t.test("if a format was redone before the import, setting the earlier one again brings its numbers back", async (t) => {
   const { finish, folio, draw, next } = await restoredAt84(t);
@@ -103,7 +109,7 @@ t.test("if a format was redone before the import, setting the earlier one again 
   t.match(await finish(IN_TWO_FORMATS, "--except CN --keep-paused"), { code: 0, stdout: "Imported: 1." });
   t.match(await folio("config set INV --template RE-{SEQ:4}"), { code: 0 });
   t.match(await finish(IN_TWO_FORMATS), { code: 0 });
-  t.same([await draw("for-INV-0085"), await next()], [85, "RE-0185"]);
+  t.same([await draw("for-INV-0085"), await next()], [85, "RE-0187"]);
 });
 
 t.test("a new format that restarts has no jump if it is redone after the pause", async (t) => {

@@ -14,7 +14,7 @@ const TODAY = new Date().toISOString().slice(0, 10);
 const LONG_AGO = new Date(Date.now() - 40 * DAY_MS).toISOString().slice(0, 10);
 const FORMAT = ["--template", "INV-{SEQ:5}", "--reset-rule", "never"];
 
-/** Extracts the page's commands as argument lists, replacing its example file with `file`, and ends the skipping. */
+/** Extracts the page's commands as argument lists, replacing its example file with `file`, and ends the pause. */
 async function finalSteps(file: string): Promise<readonly string[][]> {
   const page = await readFile(join(root, "docs/reference/recovery.md"), "utf8");
   const lines = page.split("## Import a list by hand")[1]?.match(/(?<=^folio ).+/gm) ?? [];
@@ -32,10 +32,10 @@ async function office(t: Test) {
   return {
     invoices,
     folio: (...words: string[]) => node.folio(...words),
-    draw: (prefix: string, documentRef = "") => node.draw(prefix, { documentRef, documentDate: TODAY }),
+    draw: (prefix: string, documentRef = "") => node.drawUnlessPaused(prefix, { documentRef, documentDate: TODAY }),
     async bill(prefix: string, date = TODAY) {
       const order = `order-${invoices.length}`;
-      const counter = await node.draw(prefix, { documentRef: order, documentDate: date });
+      const counter = await node.drawUnlessPaused(prefix, { documentRef: order, documentDate: date });
       invoices.push({ prefix, counter, date, order });
       return counter;
     },
@@ -63,33 +63,30 @@ async function office(t: Test) {
   };
 }
 
-t.test(
-  "after a restore, one import returns the lost numbers to their documents, and the skipping can end",
-  async (t) => {
-    const { folio, bill, draw, invoices, stopArchiving, restore, exportList } = await office(t);
-    t.match(await folio("config", "set", "INV", ...FORMAT), { code: 0 });
-    await bill("INV", LONG_AGO);
-    await bill("INV");
-    await stopArchiving();
-    await bill("INV");
-    await bill("INV");
-    await restore();
-    t.equal(await bill("INV"), 1003);
+t.test("after a restore, one import returns the lost numbers to their documents, and the pause can end", async (t) => {
+  const { folio, bill, draw, invoices, stopArchiving, restore, exportList } = await office(t);
+  t.match(await folio("config", "set", "INV", ...FORMAT), { code: 0 });
+  await bill("INV", LONG_AGO);
+  await bill("INV");
+  await stopArchiving();
+  await bill("INV");
+  await bill("INV");
+  await restore();
+  await t.rejects(bill("INV"), /Draws are paused/);
 
-    const steps = await exportList();
-    t.same(
-      steps.map(([command]) => command),
-      ["import", "reconcile", "end-skipping"],
-    );
-    for (const words of steps) {
-      const plain = words.filter((word) => !["--tenant-column", "Company"].includes(word));
-      t.match(await folio(...plain.map((word) => word.replace("*:", ""))), { code: 0 }, `${words[0]}`);
-    }
-    for (const { prefix, order, counter } of invoices.slice(1)) t.equal(await draw(prefix, order), counter, order);
-    t.equal(await bill("INV"), 1004);
-    t.equal(await draw("NEW"), 1, "a new sequence starts at 1 once skipping has ended");
-  },
-);
+  const steps = await exportList();
+  t.same(
+    steps.map(([command]) => command),
+    ["import", "reconcile", "end-skipping"],
+  );
+  for (const words of steps) {
+    const plain = words.filter((word) => !["--tenant-column", "Company"].includes(word));
+    t.match(await folio(...plain.map((word) => word.replace("*:", ""))), { code: 0 }, `${words[0]}`);
+  }
+  for (const { prefix, order, counter } of invoices.slice(1)) t.equal(await draw(prefix, order), counter, order);
+  t.equal(await bill("INV"), 1005);
+  t.equal(await draw("NEW"), 1, "a new sequence starts at 1 once the pause has ended");
+});
 
 t.test("one list covers all tenants, including one that was created in the lost data", async (t) => {
   const { folio, bill, draw, invoices, stopArchiving, restore, exportList } = await office(t);
@@ -99,13 +96,13 @@ t.test("one list covers all tenants, including one that was created in the lost 
   await stopArchiving();
   for (const tenant of ["busy", "lost", "lost", "returned", "returned"]) await bill(`${tenant}:INV`);
   await restore();
-  t.same([await bill("busy:INV"), await bill("returned:INV")], [1003, 1001], "draws before the import skip ahead");
+  for (const tenant of ["busy", "returned"]) await t.rejects(bill(`${tenant}:INV`), /Draws are paused/);
 
   for (const words of await exportList()) t.match(await folio(...words), { code: 0 }, `${words[0]}`);
   for (const { prefix, order, counter } of invoices.slice(2)) t.equal(await draw(prefix, order), counter, order);
   const next: Record<string, number> = {};
   for (const tenant of ["busy", "dormant", "lost", "returned", "new"]) next[tenant] = await bill(`${tenant}:INV`);
-  t.same(next, { busy: 1004, dormant: 1002, lost: 3, returned: 1002, new: 1 });
+  t.same(next, { busy: 1004, dormant: 1002, lost: 1003, returned: 1003, new: 1 });
   t.equal(new Set(invoices.map(({ prefix, counter }) => `${prefix} ${counter}`)).size, invoices.length);
 });
 
@@ -138,7 +135,7 @@ t.test(
     t.match(await folio("import", "INV", await file("Number,Order\nINV-00001,reused-1")), { stderr: /leave it out/ });
 
     t.match(await folio("end-skipping", "--yes", "--reason", "imported"), { code: 0 });
-    t.equal(await bill("FE"), 503);
+    await t.rejects(bill("FE"), /EXHAUSTED/, "the distance of 1000 uses up the range");
   },
 );
 
@@ -149,6 +146,7 @@ t.test("if a client drew a lost number before the import, the reference's steps 
   await stopArchiving();
   for (const order of [2, 3, 4, 5]) await draw("INV", `order-${order}`);
   await restore("1");
+  t.match(await folio("end-skipping", "--yes", "--reason", "too early"), { code: 0 });
   t.equal(await draw("INV", "too-early"), 3);
   const importOf = async (...orders: number[]) => {
     const list = await file(["Number,Order", ...orders.map((order) => `INV-0000${order},order-${order}`)].join("\n"));
@@ -156,7 +154,9 @@ t.test("if a client drew a lost number before the import, the reference's steps 
   };
   t.match(await importOf(1, 2, 3, 4, 5), { code: 4, stderr: /INV-00003 was already drawn from Folio/ });
   t.match(await folio("void", "INV", "INV-00003", "--reason", "issued twice"), { code: 0 });
-  t.match(await importOf(1, 2, 4, 5), { code: 0 });
+  t.match(await importOf(1, 2, 4, 5), { code: 4, stderr: "reset the counter to the list's last number" });
+  t.match(await folio("reset", "INV", "5", "--reason", "the last lost number"), { code: 0 });
+  t.match(await importOf(2, 4, 5), { code: 0 });
   t.same([await draw("INV", "order-5"), await draw("INV", "too-early")], [5, 6]);
 });
 

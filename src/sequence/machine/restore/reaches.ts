@@ -3,7 +3,7 @@ import type { Definition } from "../../definition/definition.js";
 import type { NumberFormat } from "../../definition/definition-template.js";
 import { isSameFormat } from "../../definition/overlap-index.js";
 import { lastIssued } from "../../slots/fills.js";
-import { NO_FLOOR, type SeriesRef } from "../../state/series.js";
+import { NO_FLOOR, type Series, type SeriesRef } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { ALL_SERIES } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
@@ -14,7 +14,7 @@ import { newestFirst, type Use, usesOf } from "./journal-uses.js";
 export interface Reach extends SeriesRef {
   /** The highest counter that was or may have been issued. */
   readonly highest: number;
-  /** The highest counter that a draw or an import really issued; NO_FLOOR if none did. */
+  /** The highest counter that a draw or an import really issued after the restore point; NO_FLOOR if none did. */
   readonly issued: number;
   /** The sequence's definition in that state; undefined if it was deleted. */
   readonly definition: Definition | undefined;
@@ -69,13 +69,15 @@ export async function readReaches(
       formats: addFormat(before?.formats ?? [], use && usedFormat(use), counter),
     });
   };
+  // Only the journal shows whether the restored data has a row's numbers too, perhaps from before a counter restarted.
+  const issuedIn = (series: Series) => (journal === undefined ? lastIssued(machine.tables, series) : NO_FLOOR);
   for await (const row of eachRow(state, ALL_SERIES)) {
     const series = seriesOfRow(row);
     const last = Math.max(series.guard, series.listEnd?.counter ?? series.guard);
-    if (last >= 0) note(series, last, lastIssued(machine.tables, series));
+    if (last >= 0) note(series, last, issuedIn(series));
   }
   for (const entry of newestFirst(state, journal?.last ?? 0)) {
-    if (journal === undefined || journal.isRestored(entry)) break;
+    if (journal?.isRestored(entry) !== false) break;
     for (const use of usesOf(machine, entry)) {
       for (const last of lastCounters(use)) note(seriesOf(use), last, use.kind === "reset" ? NO_FLOOR : last, use);
     }

@@ -27,8 +27,8 @@ t.test("a list by the time of the draw has backdated invoices and the backlog, w
     return [await next(office, { dated: "2026-11-30" }), await next(office, { dated: "2026-12-31" })];
   };
   t.same(await follow(({ dated }) => dated >= "2027-01-01"), ["INV-202611-0001", "INV-202612-0001"]);
-  t.same(await follow(({ finalAt }) => finalAt >= backupTime), ["INV-202611-0001", "INV-202612-0002"]);
-  t.same(await follow(({ drawnAt = 0 }) => drawnAt >= backupTime), ["INV-202611-0002", "INV-202612-0002"]);
+  t.same(await follow(({ finalAt }) => finalAt >= backupTime), ["INV-202611-0001", "INV-202612-0102"]);
+  t.same(await follow(({ drawnAt = 0 }) => drawnAt >= backupTime), ["INV-202611-0102", "INV-202612-0102"]);
 });
 
 /** The backup has INV-4800. The restore loses the change, and three numbers after it. */
@@ -44,7 +44,7 @@ async function lostRestart(t: Test, change: Form): Promise<Office> {
   return office;
 }
 
-t.test("a new format that restarts doesn't jump if it is redone after the skipping has ended", async (t) => {
+t.test("a lost format that restarts doesn't jump with a complete list, or if redone after the pause", async (t) => {
   const change: Form = { template: "INV{YYYY}-{SEQ:4}", resetRule: "yearly" };
   const office = await lostRestart(t, change);
   const loss = { list: office.invoices, changes: [change] };
@@ -52,17 +52,18 @@ t.test("a new format that restarts doesn't jump if it is redone after the skippi
   t.equal(await next(office), "INV2027-5801", "the usual order is safe, and jumps");
 
   await office.restore(1000);
-  const flags = ["--template", change.template, "--reset-rule", "yearly"];
-  const { stdout, stderr } = await office.run("config", "set", "INV", ...flags, "--dry-run");
-  t.match(stdout + stderr, /If this new format should restart, make the change only after you have ended the skipping/);
+  t.same(await finishRestore(office, { ...loss, isComplete: true }), []);
+  t.equal(await next(office), "INV2027-0004");
+
+  await office.restore(1000);
   t.same(await finishRestore(office, { ...loss, restartsLast: true }), []);
   await office.run("close", "INV", "2026-12", "--folder", temporaryFolder(t), "--yes");
   t.equal(await next(office), "INV2027-0004");
 
   await office.restore(1000);
   await finishRestore(office, loss);
-  await office.run("reset", "INV", "3", "--reason", "the last number of this format");
-  t.equal(await next(office), "INV2027-0004", "after a change that came too early, a reset goes back");
+  const goingBack = await office.folio("reset", "INV", "3", "--reason", "the last number of this format");
+  t.match(goingBack, { code: 4, stderr: "pass force" }, "a reset can't take the jump back without force");
 
   await office.restore(1000);
   await endSkipping(office);
@@ -79,7 +80,7 @@ t.test("after a lost change to a new format for each site, a new site starts at 
 });
 
 const SAME_FORMAT = [
-  { change: { resetRule: "yearly" }, rejected: ["A2027-0001", "B2027-0002"] },
+  { change: { resetRule: "yearly" }, rejected: [] },
   { change: { scope: "site" }, rejected: ["B2027-0003"] },
 ] as const;
 
@@ -100,7 +101,6 @@ for (const { change, rejected } of SAME_FORMAT) {
       left.map(({ number }) => number),
       rejected,
     );
-    t.notMatch(office.lines.join(), "should restart", "the warning offers no way round the jump");
     for (const invoice of office.invoices) {
       t.equal((await office.draw(invoice)) === invoice.number, !left.includes(invoice), `a retry of ${invoice.number}`);
     }
@@ -129,7 +129,7 @@ t.test("an import before and after each change protects a format that returns, a
   await office.restore(100);
   t.same(await finishRestore(office, { list: office.invoices, changes: [first, second] }), []);
   await office.change(first);
-  t.equal(await office.bill(november), "B202611-0002");
+  t.equal(await office.bill(november), "B202611-0102");
 
   await office.restore(100);
   await office.change({ template: "NEW{YYYY}-{SEQ:4}", resetRule: "yearly" });

@@ -9,8 +9,10 @@ export interface Loss {
   readonly list: readonly Invoice[];
   /** The changes since the backup, in their order. */
   readonly changes?: readonly Form[];
-  /** The last change is to a new format that restarts, so the operator redoes it after ending the skipping. */
+  /** The last change is to a new format that restarts, so the operator redoes it after ending the pause. */
   readonly restartsLast?: boolean;
+  /** The operator declares that the list has every number. */
+  readonly isComplete?: boolean;
 }
 
 interface Finding {
@@ -31,6 +33,7 @@ export async function finishRestore(office: Office, loss: Loss): Promise<readonl
     await importWhatFits(office, list);
   }
   const rejected = await neverIssued(office, list);
+  if (loss.isComplete === true) await office.resumeComplete();
   if (!restartsLast) await endSkipping(office);
   return rejected;
 }

@@ -8,6 +8,8 @@ export const EXCEPTIONS = [
   "start-afresh",
   "safety distance too small",
   "lost reset or format change",
+  "lost format redone after the pause",
+  "counter that no data or list has",
   "old data without BACKUP_TO",
   "old data, and the archive can't be read",
   "old data, and the archive lacks the draws",
@@ -32,13 +34,15 @@ export interface Change {
   readonly series: readonly Series[];
   /** The new value of a forced reset. */
   readonly forcedTo?: number;
+  /** A reset that went back without force, because the format was new, while the sequence wasn't paused. */
+  readonly restartsUnpaused?: true;
 }
 
 /** Whether a restored cluster may repeat the numbers of an earlier draw. Only an "exposed" draw may be repeated. */
 export type Fate =
-  /** The cluster's data contains the draw, or a restore saw it in an archive or in replaced data. */
+  /** The cluster's data contains the draw or its import, or a restore saw it in an archive or in replaced data. */
   | { readonly kind: "known" }
-  /** The draw was lost, but a safety distance skipped past its numbers. */
+  /** The draw was lost, but a safety distance skips past its numbers. */
   | { readonly kind: "covered" }
   /**
    * The draw was lost, and `exception` allows a repeat. `isAccepted` means that the restore knew that the archive went
@@ -55,6 +59,8 @@ export interface Restored {
 export interface Facts {
   readonly draw?: Draw;
   readonly change?: Change;
+  /** The lost draw that was imported during the pause. */
+  readonly imported?: Block;
   readonly restored?: Restored;
   readonly setsClockBack?: true;
 }
@@ -88,9 +94,14 @@ export function areRelated(a: Block, b: Block): boolean {
 
 /** The fate of a draw in the data that ends with `tip`; undefined if neither that data nor its restores knew of it. */
 export function fateOf(tip: Block | undefined, draw: Block): Fate | undefined {
+  let isListed = false;
   for (let at = tip; at !== undefined; at = at.parent) {
-    if (at === draw) return { kind: "known" };
+    if (at === draw || at.imported === draw) return { kind: "known" };
+    isListed ||= at.imported !== undefined && at.imported.draw?.series === draw.draw?.series;
     const fate = at.restored?.fates.get(draw);
+    // One imported row makes the safety distance apply to its counter.
+    if (isListed && fate?.kind === "exposed" && fate.exception === "counter that no data or list has")
+      return { kind: "covered" };
     if (fate !== undefined) return fate;
   }
   return undefined;

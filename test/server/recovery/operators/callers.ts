@@ -1,3 +1,4 @@
+import { isPaused } from "../../../../src/sequence/bounds/bounds.js";
 import type { Command } from "../../../../src/sequence/command.js";
 import type { DefinitionChange } from "../../../../src/sequence/definition/definition.js";
 import { batch, configure, counters, fullNumbers, NOWHERE, reset } from "../../../sequence/world.js";
@@ -19,7 +20,12 @@ function definitionOf({ prefix, site }: Series, format: number): DefinitionChang
   return site === "" ? { template: `${start}-{SEQ}` } : { template: `${start}-{SITE}-{SEQ}`, scope: "site" };
 }
 
-async function define(cluster: Cluster, series: Series): Promise<void> {
+/** The format of a draw's texts, or of a template. */
+export function formatOf([text = ""]: readonly string[]): number {
+  return "xyz".indexOf(/[xyz]/.exec(text)?.[0] ?? "");
+}
+
+export async function define(cluster: Cluster, series: Series): Promise<void> {
   if (cluster.tables.sequence(series.prefix) !== undefined) return;
   await cluster.run(configure(series.prefix, definitionOf(series, 0)), () => ({}));
 }
@@ -27,6 +33,7 @@ async function define(cluster: Cluster, series: Series): Promise<void> {
 /** @returns the last counter, and the texts */
 export async function draw(cluster: Cluster, series: Series, count: number, documentRef = "") {
   await define(cluster, series);
+  if (isPaused(cluster.tables, series.prefix)) throw new Error(`no node would draw from the paused ${series.prefix}`);
   const command = batch(series.prefix, count, { documentRef, scope: { ...NOWHERE, site: series.site } });
   const drawn = await cluster.run(command, (result) => {
     if (result.kind !== "drawn") return {};
@@ -43,7 +50,11 @@ export async function draw(cluster: Cluster, series: Series, count: number, docu
 }
 
 async function change(cluster: Cluster, command: Command, facts: Change): Promise<string> {
-  const result = await cluster.run(command, ({ kind }) => (kind === "refused" ? {} : { change: facts }));
+  const isRunning = "prefix" in command && !isPaused(cluster.tables, command.prefix);
+  const result = await cluster.run(command, (done) => {
+    const restarts = isRunning && done.kind === "reset" && done.isNewSeries === true;
+    return done.kind === "refused" ? {} : { change: { ...facts, ...(restarts && { restartsUnpaused: true }) } };
+  });
   return result.kind === "refused" ? ` (${result.code})` : "";
 }
 
@@ -84,7 +95,6 @@ export async function meetOldNumbers(
   note: (line: string) => void,
 ): Promise<void> {
   const draws = old.flatMap((block) => block.draw ?? []).sort((a, b) => a.last - b.last);
-  const formatOf = (texts: readonly string[]) => "xyz".indexOf(/[xyz]/.exec(texts[0] ?? "")?.[0] ?? "");
   const meet = async (series: Series, format: number) => {
     let { last } = await draw(cluster, series, 1);
     for (const other of draws) {

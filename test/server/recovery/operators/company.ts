@@ -1,7 +1,8 @@
 import { Random } from "../../../simulation/engine/random.js";
-import { type Block, contains, protects } from "./blocks.js";
+import { type Block, contains, protects, type Series } from "./blocks.js";
 import { draw, SERIES } from "./callers.js";
 import { type Cluster, Disks, type Settings, type Site } from "./cluster.js";
+import { finishRestore } from "./finish-restore.js";
 import { Location } from "./location.js";
 import { type Given, holdsNews, Oracle, Violation } from "./oracle.js";
 import { type Order, type Rebuilt, rebuild, type Source } from "./orders.js";
@@ -30,6 +31,8 @@ export class Company implements Site {
   readonly time = new Time();
   readonly oracle = new Oracle();
   readonly ids: Random;
+  /** Decides how each paused sequence resumes. */
+  readonly #finishing: Random;
   readonly lines: string[] = [];
   readonly locations: Location[] = [];
   readonly files: Extract<Source, { kind: "file" }>[] = [];
@@ -55,6 +58,7 @@ export class Company implements Site {
   constructor(seed: number, nodes: 1 | 3) {
     this.#kind = nodes === 1 ? SingleNode : ThreeNodes;
     this.ids = new Random(seed, "ids");
+    this.#finishing = new Random(seed, "finishing");
     this.#keepDays = this.ids.pick([1, 7, 365]);
   }
 
@@ -95,6 +99,17 @@ export class Company implements Site {
   did(cluster: Cluster, line: string): void {
     this.note(`  ${cluster.settings.name} ${line} (entry ${cluster.disks.tip?.index})`);
     if (cluster === this.production) this.#served = cluster.disks.tip;
+  }
+
+  /** Makes the operator resume the sequence, if a restore has paused it. */
+  resume(cluster: Cluster, { prefix }: Series): Promise<void> {
+    return finishRestore(this, cluster, prefix, this.#finishing);
+  }
+
+  /** Draws as soon as the sequence has resumed. */
+  async draw(cluster: Cluster, series: Series, count: number): Promise<void> {
+    await this.resume(cluster, series);
+    this.did(cluster, (await draw(cluster, series, count)).line);
   }
 
   async stopProduction(how: "SIGTERM" | "SIGKILL"): Promise<void> {
@@ -154,7 +169,7 @@ export class Company implements Site {
       `  ${name} (${cluster.clusterId || "empty"}) starts with BACKUP_TO=${backupTo?.name ?? ""}, and ${outcome}`,
     );
     for (const series of obstacle === "" && isBusy ? SERIES : []) {
-      if ((await cluster.obstacle()) === "") this.did(cluster, (await draw(cluster, series, 2)).line);
+      if ((await cluster.obstacle()) === "") await this.draw(cluster, series, 2);
     }
     return obstacle;
   }

@@ -1,3 +1,4 @@
+import { isPaused } from "../../../../src/sequence/bounds/bounds.js";
 import { batch, fullNumbers, importing, NOWHERE } from "../../../sequence/world.js";
 import type { Random } from "../../../simulation/engine/random.js";
 import { type Block, contains, type Draw, lineOf, protects } from "./blocks.js";
@@ -7,7 +8,8 @@ import type { Company } from "./company.js";
 import { Violation } from "./oracle.js";
 
 /** A document whose draw a restore lost, as the application's own records list it. */
-interface Lost extends Draw {
+export interface Lost extends Draw {
+  readonly block: Block;
   readonly documentRef: string;
 }
 
@@ -18,7 +20,10 @@ interface Lost extends Draw {
  */
 export async function importLostDocuments(company: Company, cluster: Cluster, random: Random): Promise<void> {
   for (const series of SERIES) {
-    const list = lostDocuments(company, cluster).filter((lost) => lost.series === series);
+    const list = lostDocuments(company, cluster).filter(
+      (lost) =>
+        lost.series === series && protects(cluster.disks.tip, lost.block) && isImportable(company, cluster, lost),
+    );
     if (list.length === 0) continue;
     const early = new Map<Lost, readonly string[]>();
     for (const lost of list.filter(() => random.chance(0.4))) {
@@ -40,11 +45,12 @@ export async function importLostDocuments(company: Company, cluster: Cluster, ra
 }
 
 /** @param drawnNumber the new number that the document got if its client retried before the import */
-async function importRow(company: Company, cluster: Cluster, lost: Lost, drawnNumber: string | undefined) {
+export async function importRow(company: Company, cluster: Cluster, lost: Lost, drawnNumber?: string) {
   const { series, first, texts, documentRef } = lost;
   const expectedVersion = cluster.tables.sequence(series.prefix)?.definition.version ?? 0;
   const fields = { count: texts.length, documentRef, scope: { ...NOWHERE, site: series.site }, expectedVersion };
-  const result = await cluster.run(importing(series.prefix, first, fields), () => ({}));
+  const facts = isPaused(cluster.tables, series.prefix) ? { imported: lost.block } : {};
+  const result = await cluster.run(importing(series.prefix, first, fields), () => facts);
   if (result.kind !== "takenOver") {
     throw new Violation(`the import of ${texts[0]} is rejected: ${Object(result).detail}`);
   }
@@ -54,22 +60,25 @@ async function importRow(company: Company, cluster: Cluster, lost: Lost, drawnNu
   company.did(cluster, `imports ${texts[0]} for ${documentRef}`);
 }
 
-/**
- * The draws that restores have lost and skipped past, by ascending counter. It leaves out series that were reset or
- * changed their format, and counters that were drawn twice, because Folio may rightly reject importing those.
- */
-function lostDocuments({ oracle: { draws } }: Company, { disks: { tip }, tables }: Cluster): Lost[] {
-  const isImportable = (block: Block, { series, first, last }: Draw) =>
+/** Production's draws that the cluster lacks, by ascending counter. */
+export function lostDocuments({ oracle: { draws } }: Company, { disks: { tip } }: Cluster): Lost[] {
+  const imported = new Set(lineOf(tip).map((block) => block.imported));
+  const lost = draws.flatMap((block, index) =>
+    block.draw && !contains(tip, block) && !imported.has(block)
+      ? [{ ...block.draw, block, documentRef: `order-${index}` }]
+      : [],
+  );
+  return lost.sort((a, b) => a.first - b.first);
+}
+
+/** Folio may rightly reject a row if its series was reset or changed its format, or if its counter was drawn twice. */
+export function isImportable({ oracle: { draws } }: Company, { disks: { tip }, tables }: Cluster, lost: Lost): boolean {
+  const { block, series, first, last } = lost;
+  return (
     tables.sequence(series.prefix) !== undefined &&
     ![...lineOf(block), ...lineOf(tip)].some(({ change }) => change?.series.includes(series)) &&
     [...draws, ...lineOf(tip)].every(
       (other) => other === block || other.draw?.series !== series || other.draw.last < first || other.draw.first > last,
-    );
-  const lost = draws.flatMap((block, index) => {
-    const isLost = protects(tip, block) && !contains(tip, block);
-    return isLost && block.draw && isImportable(block, block.draw)
-      ? [{ ...block.draw, documentRef: `order-${index}` }]
-      : [];
-  });
-  return lost.sort((a, b) => a.first - b.first);
+    )
+  );
 }

@@ -2,7 +2,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { isPaused } from "../../../../src/sequence/bounds/bounds.js";
 import type { Backend } from "../../../../src/server/api/backend.js";
+import { fetch } from "../../../cluster/harness/wait.js";
 import { DAY_MS, draw, fullNumbers, NOWHERE } from "../../../sequence/world.js";
 import { stopClock } from "../../../support/clock.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
@@ -92,6 +94,18 @@ export class Office {
     return outcome;
   }
 
+  /** The call that the manual gives for lists that were imported by hand. @throws Violation */
+  async resumeComplete(): Promise<void> {
+    const response = await fetch(`${this.#server}/api/v1/cluster/resume-sequence`, {
+      method: "POST",
+      headers: { "x-api-key": "admin-key", "content-type": "application/json" },
+      body: JSON.stringify({ prefix: "INV", complete: true, reason: "the list is complete" }),
+    });
+    const text = await response.text();
+    this.lines.push(`INV resumes as complete: ${text}`);
+    if (!response.ok) throw new Violation(`INV can't resume as complete: ${text}`);
+  }
+
   change({ template, resetRule = "never", scope = "global" }: Form): Promise<Outcome> {
     return this.run("config", "set", "INV", "--template", template, "--reset-rule", resetRule, "--scope", scope);
   }
@@ -114,6 +128,7 @@ export class Office {
 
   /** Draws for the invoice, and doesn't save the result. */
   async draw({ id, site, dated }: Invoice): Promise<string> {
+    if (isPaused(this.#node.tables, "INV")) throw new Error("no node would draw from a paused sequence");
     const command = draw("INV", { documentRef: id, documentDate: dated, scope: { ...NOWHERE, site } });
     const result = await this.#node.run(command, () => ({}));
     if (result.kind !== "drawn") throw new Violation(`the draw for ${id} was rejected: ${Object(result).detail}`);

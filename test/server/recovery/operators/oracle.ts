@@ -102,6 +102,8 @@ export class Oracle {
   restored(base: Block, given: Given, distance: { readonly slots: number; readonly isAuto: boolean }): Restored {
     const { seen, archived, all } = atHand(base, given);
     const givenUp = [given.source, given.shell].flatMap((folder) => folder?.stored ?? []).map(({ tip }) => tip);
+    const safe = this.draws.filter((draw) => all.some((tip) => protects(tip, draw)));
+    const hasCounter = ({ draw }: Block) => safe.some((other) => other.draw?.series === draw?.series);
     const decide = (draw: Block): Fate => {
       const earlier = all.map((tip) => fateOf(tip, draw));
       const kept = earlier.find((fate) => fate?.kind === "known") ?? earlier.find((fate) => fate?.kind === "covered");
@@ -115,9 +117,10 @@ export class Oracle {
       if (isSeen && distance.isAuto && !wasCrossed) return { kind: "covered" };
       const loss = lossOf(draw, base, archived);
       const isEnough = loss.distance <= distance.slots;
-      if (isEnough && !loss.followsChange) return { kind: "covered" };
+      if (isEnough && !loss.followsChange && hasCounter(draw)) return { kind: "covered" };
       const isAccepted = isSeen || earlier.some((fate) => fate?.kind === "exposed" && fate.isAccepted);
-      if (isEnough) return { kind: "exposed", exception: "lost reset or format change", isAccepted };
+      const exception = loss.followsChange ? "lost reset or format change" : "counter that no data or list has";
+      if (isEnough) return { kind: "exposed", exception, isAccepted };
       const isGivenUp = !isSeen && givenUp.some((tip) => protects(tip, draw));
       return { kind: "exposed", exception: isGivenUp ? "start-afresh" : "safety distance too small", isAccepted };
     };
@@ -136,7 +139,19 @@ function explain(earlier: Block, later: Block, ignorance: Ignorance): Exception 
       (block.change.forcedTo ?? Number.POSITIVE_INFINITY) < earlier.draw.last &&
       protects(block, earlier),
   );
-  return isForced ? "forced reset" : undefined;
+  if (isForced) return "forced reset";
+  return isRedoneLate(earlier, later) ? "lost format redone after the pause" : undefined;
+}
+
+/** Whether the draw followed a change that a restore lost, and its counter was restarted outside a pause since. */
+function isRedoneLate(earlier: Block, later: Block): boolean {
+  const changesSeries = ({ change }: Block) => change?.series.some((one) => one === earlier.draw?.series) === true;
+  const line = lineOf(later);
+  return (
+    !line.some((block) => block === earlier || block.imported === earlier) &&
+    lineOf(earlier).some((block) => changesSeries(block) && !contains(later, block)) &&
+    line.some((block) => changesSeries(block) && block.change?.restartsUnpaused === true)
+  );
 }
 
 /**
@@ -178,7 +193,11 @@ function lossOf(lost: Block, base: Block, archived: readonly Block[]) {
   // follows an unarchived restore, its counter may have skipped too, so the distance must cover the whole counter.
   const isPlain =
     from !== undefined && unread.every(({ clusterId }) => clusterId === from.clusterId) && contains(from, base);
-  const counts = unread.map(({ draw }) => (draw !== undefined && draw.series === series ? draw.texts.length : 0));
+  const counts = unread.map(({ draw, imported }) => {
+    // An import makes the counter jump, at most from 0.
+    if (imported?.draw !== undefined && imported.draw.series === series) return imported.draw.last;
+    return draw !== undefined && draw.series === series ? draw.texts.length : 0;
+  });
   return { distance: isPlain ? counts.reduce((a, b) => a + b, 0) : last, followsChange };
 }
 

@@ -1,6 +1,6 @@
 import { Random } from "../../../simulation/engine/random.js";
 import type { Exception } from "./blocks.js";
-import { draw, meetOldNumbers, SERIES } from "./callers.js";
+import { meetOldNumbers, SERIES } from "./callers.js";
 import { CLOCK_STEPS, NODE_STEPS } from "./clock-steps.js";
 import { Unavailable } from "./cluster.js";
 import { Company } from "./company.js";
@@ -81,9 +81,10 @@ async function finish(company: Company, random: Random): Promise<void> {
   await followManual(company, random);
   const cluster = await company.serving();
   if (cluster === undefined) throw new Violation("production stopped again");
-  company.did(cluster, (await draw(cluster, random.pick(SERIES), 1)).line);
+  await company.draw(cluster, random.pick(SERIES), 1);
   await company.time.pass(3000);
   await requireRestorable(company);
+  for (const series of SERIES) await company.resume(cluster, series);
   company.note("clients retry, and the operator imports the lost numbers");
   await importLostDocuments(company, cluster, random);
   company.note("production draws until it meets the old numbers");

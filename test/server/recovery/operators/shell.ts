@@ -10,7 +10,7 @@ import type { Location } from "./location.js";
 /** The machine on which the operator types a command: its archives, backup files and data folders, in memory. */
 export class Shell implements RecoveryPorts {
   readonly backupTo: string;
-  readonly holdsLevel = false;
+  holdsLevel = false;
   readonly clock: RecoveryPorts["clock"];
   readonly locations = new Map<string, Location>();
   readonly backups = new Map<string, readonly Uint8Array[]>();

@@ -1,6 +1,6 @@
 import { DAY_MS, NOVEMBER } from "../../../sequence/world.js";
 import type { Random } from "../../../simulation/engine/random.js";
-import { changeFormat, counterOf, draw, FORMATS, resetTo, SERIES } from "./callers.js";
+import { changeFormat, counterOf, FORMATS, resetTo, SERIES } from "./callers.js";
 import { type Cluster, Disks } from "./cluster.js";
 import type { Company, Plan } from "./company.js";
 import type { Location } from "./location.js";
@@ -17,7 +17,7 @@ const COUNTS = [1, 3, 10, 40, 150];
 
 async function work(company: Company, cluster: Cluster | undefined, random: Random, draws: number): Promise<void> {
   for (let left = draws; left > 0 && cluster !== undefined && (await cluster.obstacle()) === ""; left--) {
-    company.did(cluster, (await draw(cluster, random.pick(SERIES), random.pick(COUNTS))).line);
+    await company.draw(cluster, random.pick(SERIES), random.pick(COUNTS));
     // Archiving takes up to half a second, so without a pause this draw isn't in the archive yet.
     await company.time.pass(random.pick([0, 600, 600, 600]));
   }
