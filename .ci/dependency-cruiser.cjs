@@ -314,7 +314,12 @@ module.exports = {
     only(
       "import-needs-no-server",
       "^src/tools/lists/(?!spreadsheet/|number-lists/)",
-      ["^src/tools/(api-calls|lists)/", sequenceRules, "^src/lib/(assert|csv-writer|restore-rule|shell-word|time)\\.ts$", builtIns],
+      [
+        "^src/tools/(api-calls|lists)/",
+        sequenceRules,
+        "^src/lib/(assert|csv-writer|restore-rule|shell-word|time)\\.ts$",
+        builtIns,
+      ],
       "An import is planned from lists and the numbering rules. Its caller supplies the connection.",
     ),
     only(

@@ -23,7 +23,9 @@ async function shellAt(level: number) {
   const shell = new Shell(new Company(1, 1), undefined);
   shell.holdsLevel = true;
   const survivor = new Directory(undefined, RECOVERY.nodeId);
-  const members = FOUNDERS.members.map((one) => (one.id === survivor.nodeId ? { ...one, storeId: survivor.storeId } : one));
+  const members = FOUNDERS.members.map((one) =>
+    one.id === survivor.nodeId ? { ...one, storeId: survivor.storeId } : one,
+  );
   const configuration = { ...FOUNDERS, members };
   const old = oldCluster([draw("INV")], level, configuration);
   shell.backups.set(REQUEST.source, chunksOf(old));

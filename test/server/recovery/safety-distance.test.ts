@@ -155,6 +155,13 @@ t.test("a restore with a distance of 0 pauses if the archive has a sequence that
   await close(stores);
 });
 
+t.test("a lost sequence that is created after the pause can't be reset below the archive's numbers", async (t) => {
+  const stores = await restoreWithArchive([draw("SG")], [batch("INV", 3)], 10);
+  const results = await goOn(stores, [resume("SG"), END_PAUSE, configure("INV", {}), reset("INV", 0), draw("INV")]);
+  t.match(results.slice(-2), [{ code: "CONFLICT" }, { ranges: [{ first: 14 }] }]);
+  await close(stores);
+});
+
 t.test("the audit trail records the archive's numbers as skipped, and the distance once a draw skips it", async (t) => {
   const stores = await restoreWithArchive([batch("SG", 5)], [batch("SG", 3)], 1000);
   await goOn(stores, [resume("SG"), draw("SG")]);

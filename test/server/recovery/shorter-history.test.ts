@@ -1,6 +1,6 @@
 import t from "tap";
 import { currentClusters } from "../../../src/server/recovery/archive/histories.js";
-import { draw, NOVEMBER } from "../../sequence/world.js";
+import { draw, NOVEMBER, reset } from "../../sequence/world.js";
 import {
   archiveOf,
   type Backup,
@@ -43,4 +43,31 @@ t.test("a restore sees the old nodes' later draws, even if a disk copy archived 
     later?.reaches.filter(({ prefix }) => prefix === "S"),
     [{ highest: 4, hasDrawn: true }],
   );
+});
+
+t.test("a drill that was restored from a disk copy doesn't replace production's shorter history", async (t) => {
+  const production = await drawAndBackUp(await MemoryCluster.create(OLD), "S", 1, NOVEMBER);
+  const drill = await restoreBackup(
+    await drawAndBackUp(await MemoryCluster.create(OLD), "COPY", 10, NOVEMBER),
+    RESTORE,
+  );
+  const { catalog } = await archiveOf([production, await drill.backUp()]);
+  t.same(
+    currentClusters(catalog)
+      .map(({ id }) => id)
+      .sort(),
+    [OLD, NEW],
+  );
+});
+
+t.test("a restore of a longer and later history skips what the replaced data drew before that ended", async (t) => {
+  const production = await MemoryCluster.create(OLD);
+  await drawAndBackUp(production, "S", 3, NOVEMBER);
+  // Now only the journal shows those draws.
+  await production.run(reset("S", 0, { force: true }), NOVEMBER);
+  const other = await MemoryCluster.create("c".repeat(32));
+  await other.run(draw("S"), NOVEMBER + 500);
+  const longer = await drawAndBackUp(other, "DRILL", 10, NOVEMBER + 500);
+  const restored = await restoreBackup(longer, RESTORE, await production.backUp());
+  t.match(await restored.run(draw("S"), RESTORE.now), { ranges: [{ first: 4 }] });
 });

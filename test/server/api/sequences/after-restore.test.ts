@@ -30,7 +30,10 @@ t.test("a redone change says why it continues higher, and its advice repeats no 
   const { notice } = await set(YEARLY);
   t.match(notice, /the restore may have lost numbers of INV.*import your list first/);
   t.notMatch(notice, /was reset|can repeat/);
-  t.match((await next())["detail"], "After a restore, first import the lost numbers with folio finish-restore, and draw again");
+  t.match(
+    (await next())["detail"],
+    "After a restore, first import the lost numbers with folio finish-restore, and draw again",
+  );
   await post("/import/INV", { numbers: LOST_NUMBERS, reason: "lost" });
   world.apply({ kind: "endSkipping", provenance: NOBODY, reason: "imported" });
   t.match((await next())["detail"], "reset the counter to 510");

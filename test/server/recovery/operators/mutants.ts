@@ -12,11 +12,41 @@ const PLAN = "machine/restore/pause-sequences";
 
 /** Bugs that the chains of restores (../restore-chain.ts) must catch. */
 export const CHAIN_MUTANTS: readonly Mutant[] = [
-  pauseMutant("restart-forgets", "a counter that restarts in a new format drops its skip", "commands/reset", "isPaused && isNewSeries === true", "false"),
-  pauseMutant("unused-skip", "a second restore adds no distance to a lost sequence's skip", PLAN, "...about.archived, ...usable", "...about.archived"),
-  pauseMutant("archived-skip", "a restore ignores what the archived cluster had yet to skip", PLAN, "inherited(options.archivedSkips)", "inherited([])"),
-  pauseMutant("one-distance", "a second restore during the pause forgets the first one's distance", PLAN, "options.distance + earlier", "options.distance"),
-  pauseMutant("pending-skip", "a restore counts its distance from before a pending skip", PLAN, "position.pending?.range?.last ??", ""),
+  pauseMutant(
+    "restart-forgets",
+    "a counter that restarts in a new format drops its skip",
+    "commands/reset",
+    "isPaused && isNewSeries === true",
+    "false",
+  ),
+  pauseMutant(
+    "unused-skip",
+    "a second restore adds no distance to a lost sequence's skip",
+    PLAN,
+    "...about.archived, ...usable",
+    "...about.archived",
+  ),
+  pauseMutant(
+    "archived-skip",
+    "a restore ignores what the archived cluster had yet to skip",
+    PLAN,
+    "inherited(options.archivedSkips)",
+    "inherited([])",
+  ),
+  pauseMutant(
+    "one-distance",
+    "a second restore during the pause forgets the first one's distance",
+    PLAN,
+    "options.distance + earlier",
+    "options.distance",
+  ),
+  pauseMutant(
+    "pending-skip",
+    "a restore counts its distance from before a pending skip",
+    PLAN,
+    "position.pending?.range?.last ??",
+    "",
+  ),
 ];
 
 /** Bugs in the archive and in a restore's pause, most of which Folio once had. The random histories must catch each. */
@@ -78,10 +108,34 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     "if (time >= this.last.time)",
     "if (true)",
   ),
-  pauseMutant("complete-skips", "a sequence that resumes as complete still skips", "bounds/pause", "ledger.completeIndex = index", ""),
-  pauseMutant("always-complete", "every sequence resumes as complete", "bounds/pause", "if (!isComplete)", "if (false)"),
-  pauseMutant("import-no-distance", "no distance follows an imported number", "bounds/pause", "counter, pause.distance, time", "counter, 0, time"),
-  pauseMutant("archive-unread", "a restore ignores the archive's later numbers", PLAN, "known: known.get(prefix) ?? []", "known: []"),
+  pauseMutant(
+    "complete-skips",
+    "a sequence that resumes as complete still skips",
+    "bounds/pause",
+    "ledger.completeIndex = index",
+    "",
+  ),
+  pauseMutant(
+    "always-complete",
+    "every sequence resumes as complete",
+    "bounds/pause",
+    "if (!isComplete)",
+    "if (false)",
+  ),
+  pauseMutant(
+    "import-no-distance",
+    "no distance follows an imported number",
+    "bounds/pause",
+    "counter, pause.distance, time",
+    "counter, 0, time",
+  ),
+  pauseMutant(
+    "archive-unread",
+    "a restore ignores the archive's later numbers",
+    PLAN,
+    "known: known.get(prefix) ?? []",
+    "known: []",
+  ),
   {
     bug: "early-retry",
     name: "one early retry costs every lost document its number",

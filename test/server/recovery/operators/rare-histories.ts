@@ -28,17 +28,6 @@ export const RARE_HISTORIES: readonly RareHistory[] = [
     patches: [{ file: WAYS_OUT, find: "ARCHIVE_LIMITS.waitPauseMaxMs + 5000", replace: "5000" }],
   },
   {
-    title: "a drill that was restored from a copy doesn't replace production's shorter history",
-    script: plain(10777),
-    patches: [
-      {
-        file: "src/server/recovery/archive/histories.js",
-        find: "seen.some((end) => endsAt(other, end))",
-        replace: "seen.some((end) => endsAt(other, end) || other.end.index < end.index)",
-      },
-    ],
-  },
-  {
     title: "a restored node waits for a history whose objects don't say whom it continues",
     script: plain(30703),
     patches: [{ file: "test/server/recovery/operators/oracle.js", find: " && isNamed(clusterId)", replace: "" }],
@@ -47,11 +36,6 @@ export const RARE_HISTORIES: readonly RareHistory[] = [
     title: "a node whose archive is suddenly empty serves again after the restart that its message offers",
     script: plain(71822),
     patches: [{ file: WAYS_OUT, find: "/on purpose/.test(message)", replace: "false" }],
-  },
-  {
-    title: "a restore of a drill skips what the replaced data drew before the drill ended",
-    script: plain(110636),
-    patches: [{ file: `${REBUILD}/issued.js`, find: "entry.index <= history.appliedIndex", replace: "false" }],
   },
   {
     title: "a node that has waited for days offers a restart once its archive is empty",
