@@ -23,10 +23,12 @@ const FROM: Readonly<Record<string, number>> = {
   "drill-prunes": 22,
   hiccup: 12,
   hole: 1,
-  "copy-stops": 17,
+  "copy-stops": 54,
   "both-given-up": 7,
   "until-jump": 32,
   "lone-stop": 3,
+  "complete-skips": 3,
+  "always-complete": 4,
   "restart-forgets": 112,
   "unused-skip": 219,
 };

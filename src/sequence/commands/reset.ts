@@ -164,7 +164,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
 
 /**
  * Rejects a reset into the safety distance that a resumed sequence has yet to skip. A format that is new since then is
- * exempt, because no lost draw can have used it.
+ * exempt, because no lost draw can have used it. A lost sequence's first format isn't new.
  */
 function distanceRefusal({ form, highest }: Ledger, { newValue, force }: Reset, last: number): Refused | undefined {
   // A lost sequence that was created again has no numbers in any format.

@@ -169,7 +169,7 @@ t.test("a reset that is redone during the pause moves the safety distance", asyn
   const restarted = await restored();
   await restarted.change({ template: "B{SEQ}" });
   restarted.reset(0);
-  t.same(await nextNumbers(restarted), ["B101", "B1"]);
+  t.same(await nextNumbers(restarted), ["B185", "B1"], "but a restart in a new format never lowers it");
 });
 
 t.test("after a change of scope during the pause, every site continues above the safety distance", async (t) => {

@@ -205,11 +205,22 @@ export function distanceAhead(books: Books, target: Target): number {
   return Math.max(deferredSkip(books, target)?.last ?? -1, carried > (target.series?.guard ?? -1) ? carried : -1);
 }
 
-/** @param carriesLost as it was before the reset */
-export function followReset(books: Books, call: Call, series: Series, startsOver: boolean, carriesLost: boolean): void {
+/**
+ * @param carriesLost as it was before the reset
+ * @param ended the series of the earlier format, if the counter restarts in a new one
+ */
+export function followReset(
+  books: Books,
+  call: Call,
+  series: Series,
+  { startsOver, carriesLost, ended }: { startsOver: boolean; carriesLost: boolean; ended: Series | undefined },
+): void {
   const skip = deferredSkip(books, series);
-  const isBelow = !awaitsResumption(books, series.sequence.prefix) && (series.current ?? 0) < (skip?.last ?? -1);
-  if (skip !== undefined && (startsOver || isBelow)) Object.assign(skip, { last: -1, issued: -1 });
+  const isPaused = awaitsResumption(books, series.sequence.prefix);
+  const isBelow = !isPaused && (series.current ?? 0) < (skip?.last ?? -1);
+  if (skip !== undefined && isPaused && ended !== undefined) {
+    if (skip.issued <= Math.max(-1, ...ended.slots.keys())) skip.issued = -1;
+  } else if (skip !== undefined && (startsOver || isBelow)) Object.assign(skip, { last: -1, issued: -1 });
   if (skip !== undefined || carriesLost) followCounter(books, call, series);
 }
 

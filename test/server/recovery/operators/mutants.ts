@@ -23,8 +23,8 @@ export const CHAIN_MUTANTS: readonly Mutant[] = [
     "unused-skip",
     "a second restore adds no distance to a lost sequence's skip",
     PLAN,
-    "...about.archived, ...usable",
-    "...about.archived",
+    "const skip of unbegun",
+    "const skip of []",
   ),
   pauseMutant(
     "archived-skip",
