@@ -31,6 +31,8 @@ const FROM: Readonly<Record<string, number>> = {
   "always-complete": 4,
   "restart-forgets": 112,
   "unused-skip": 219,
+  "archived-skip": 11,
+  "one-distance": 154,
 };
 
 for (const { title, script, patches } of RARE_HISTORIES) {

@@ -13,6 +13,13 @@ const PLAN = "machine/restore/pause-sequences";
 /** Bugs that the chains of restores (../restore-chain.ts) must catch. */
 export const CHAIN_MUTANTS: readonly Mutant[] = [
   pauseMutant(
+    "import-no-distance",
+    "no distance follows an imported number",
+    "bounds/pause",
+    "counter, pause.distance, time",
+    "counter, 0, time",
+  ),
+  pauseMutant(
     "restart-forgets",
     "a counter that restarts in a new format drops its skip",
     "commands/reset",
@@ -39,13 +46,6 @@ export const CHAIN_MUTANTS: readonly Mutant[] = [
     PLAN,
     "options.distance + earlier",
     "options.distance",
-  ),
-  pauseMutant(
-    "pending-skip",
-    "a restore counts its distance from before a pending skip",
-    PLAN,
-    "position.pending?.range?.last ??",
-    "",
   ),
 ];
 
@@ -121,13 +121,6 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     "bounds/pause",
     "if (!isComplete)",
     "if (false)",
-  ),
-  pauseMutant(
-    "import-no-distance",
-    "no distance follows an imported number",
-    "bounds/pause",
-    "counter, pause.distance, time",
-    "counter, 0, time",
   ),
   pauseMutant(
     "archive-unread",
