@@ -30,8 +30,8 @@ export const CHAIN_MUTANTS: readonly Mutant[] = [
     "unused-skip",
     "a second restore adds no distance to a lost sequence's skip",
     PLAN,
-    "const skip of unbegun",
-    "const skip of []",
+    "unbegun.filter(isReachable)",
+    "[]",
   ),
   pauseMutant(
     "archived-skip",
