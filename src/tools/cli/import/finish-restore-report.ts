@@ -30,6 +30,9 @@ const SEQUENCES: Listing = {
 
 export const ENDED_MEANWHILE = "The pause was ended while this command ran, so draws have resumed.";
 
+const LIST_MAY_BE_MISSING =
+  "Warning: some numbers are in no list. If a list is missing, don't resume any sequence yet: that list may have a site that began after the backup, which would start at 1 again.";
+
 /** Prints text as the command goes on, or JSON or CSV at its end. */
 export class RestoreReport {
   readonly #lines: string[] = [];
@@ -51,10 +54,10 @@ export class RestoreReport {
 
   /**
    * @param pending the counters that could repeat numbers after the pause; undefined if that is unknown or doesn't apply
-   * @param resumed the sequences that weren't compared, because they aren't paused any more
+   * @param resumed the sequences that aren't paused any more
    */
   preview(reviews: readonly Review[], pending: Pending | undefined, resumed: readonly string[] = []): void {
-    if (resumed.length > 0) this.note(`Resumed already, and not compared or changed: ${abridge(resumed)}`);
+    if (resumed.length > 0) this.note(`Resumed already, so only their new rows and voids count: ${abridge(resumed)}`);
     [this.#planned, this.#pending] = [reviews, pending];
     const quiet = reviews.filter((review) => isQuiet(review) && review.rows > 0);
     // Thousands of tenants that agree would hide the few that don't.
@@ -87,6 +90,7 @@ export class RestoreReport {
     this.#print([
       "Once the changes are made, these sequences can resume:",
       ...resumptionLines(resumptions),
+      ...(this.#planned.some(({ differences }) => differences.absentSeries.length > 0) ? [LIST_MAY_BE_MISSING] : []),
       "A sequence that you name after --complete skips nothing, so only your lists keep its numbers from repeating. Folio can't check the conditions for that. Only name it if all of them hold:",
       ...COMPLETE_CONDITIONS.map((condition) => `  - ${condition}`),
     ]);
@@ -348,19 +352,23 @@ export function whyUnfinished(
   { isPaused, resumesAlone = false }: { readonly isPaused: boolean; readonly resumesAlone?: boolean },
 ): string {
   const differing = reviews.filter(({ differences }) => !differences.isEmpty);
-  const names = (differing.length > 0 ? differing : reviews.filter((review) => !agrees(review))).map(
-    (one) => one.prefix,
-  );
-  const unlisted = withoutList(reviews);
-  const those = names.length === 1 ? "that sequence stays" : "those sequences stay";
+  const unfinished = differing.length > 0 ? differing : reviews.filter((review) => !agrees(review));
+  const namesOf = (hasResumed: boolean) =>
+    unfinished.filter((one) => one.hasResumed === hasResumed).map((one) => one.prefix);
+  const [paused, resumed, unlisted] = [namesOf(false), namesOf(true), withoutList(reviews)];
+  const those = paused.length === 1 ? "that sequence stays" : "those sequences stay";
   const staying = resumesAlone && unlisted.length === 0 ? those : "all paused sequences stay";
+  const places = [
+    paused.length > 0 && `${abridge(paused)}${isPaused ? `, so ${staying} paused` : ""}`,
+    resumed.length > 0 && `${abridge(resumed)}, which had resumed already`,
+  ];
   const has = (kind: Finding["kind"]) =>
     differing.some(({ differences }) => differences.kinds.some((one) => one.kind === kind));
   const mayRepeat =
     (["unknown", "twice", "document"] as const).some(has) ||
     reviews.some(({ differences }) => differences.problems.length > 0);
   return [
-    `the lists differ from Folio in ${abridge(names)}${isPaused ? `, so ${staying} paused` : ""}.`,
+    `the lists differ from Folio in ${places.filter(Boolean).join(", and in ")}.`,
     isPaused &&
       resumesAlone &&
       unlisted.length > 0 &&

@@ -71,8 +71,8 @@ export function planResumptions(
   if (withoutList(reviews).length > 0) return [];
   const reviewOf = new Map(reviews.map((review) => [review.prefix, review]));
   return [...new Set([...pauses.gaps.keys(), ...reviewOf.keys()])].flatMap((prefix) => {
-    const { differences, repairs } = reviewOf.get(prefix) ?? {};
-    if (differences?.isEmpty === false) return [];
+    const { differences, repairs, hasResumed } = reviewOf.get(prefix) ?? {};
+    if (hasResumed || differences?.isEmpty === false) return [];
     const complete = isComplete(selection, prefix);
     const gap = Math.max(pauses.gaps.get(prefix) ?? 0, repairs?.counts.import ? pauses.distance : 0);
     return { prefix, complete, gap: complete ? 0 : gap };

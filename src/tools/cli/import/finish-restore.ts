@@ -126,20 +126,15 @@ async function finishRestore(paths: readonly string[], options: FinishOptions): 
   if (isPaused && pauses === undefined && options.complete !== undefined)
     throw new CommandFailure(exitCode.usage, SKIPPED_ALREADY);
   const [lists, report] = [new ApplicationLists(options), new RestoreReport(options.output)];
-  const job = { client, options, isPaused, pauses, lists, spools: [], report };
+  const resumed = new Set(known.map(({ prefix }) => prefix).filter((prefix) => pauses?.gaps.has(prefix) === false));
+  const job = { client, options, isPaused, pauses, resumed, lists, spools: [], report };
   try {
     await readLists(job, paths);
-    // A sequence that has resumed may have drawn since the lists were exported.
-    const hasResumed = ({ prefix }: ListedDefinition) => pauses?.gaps.has(prefix) === false;
-    const resumed = known.filter(hasResumed).map(({ prefix }) => prefix);
-    const reviews = await reviewAll(job, choosePrefixes(job, known, new Set(resumed)), known);
-    report.preview(reviews, isPaused ? pending : undefined, resumed);
+    const reviews = await reviewAll(job, choosePrefixes(job, known), known);
+    report.preview(reviews, isPaused ? pending : undefined, [...resumed]);
     if (except.length > 0) {
-      const unchecked = countUnchecked(
-        known.filter((one) => !hasResumed(one)),
-        reviews,
-      );
-      report.except(unchecked, isPaused ? possibleRestarts(except, known) : []);
+      const paused = known.filter(({ prefix }) => !resumed.has(prefix));
+      report.except(countUnchecked(paused, reviews), isPaused ? possibleRestarts(except, known) : []);
     }
     const planned = pauses === undefined || options.keepPaused ? [] : planResumptions(pauses, reviews, options);
     report.plan(planned);
@@ -168,16 +163,17 @@ interface Job {
   readonly isPaused: boolean;
   /** undefined if no sequence can resume on its own. */
   readonly pauses: SequencePauses | undefined;
+  /** The sequences that had resumed before this run. */
+  readonly resumed: ReadonlySet<string>;
   readonly lists: ApplicationLists;
   readonly spools: Spool<Repair>[];
   readonly report: RestoreReport;
 }
 
-/** Every sequence that has rows, or whose numbers must be in a list, unless it has resumed. */
+/** Every sequence that has rows, or whose numbers must be in a list. */
 function choosePrefixes(
-  { options, pauses, lists, report }: Job,
+  { options, pauses, resumed, lists, report }: Job,
   known: readonly ListedDefinition[],
-  resumed: ReadonlySet<string>,
 ): readonly string[] {
   const { except = [] } = options;
   const prefixes = new Set([...known.map(({ prefix }) => prefix), ...(pauses?.gaps.keys() ?? []), ...lists.prefixes]);
@@ -187,7 +183,7 @@ function choosePrefixes(
       report.note(`Warning: --except ${pattern} matches no sequence.`);
   }
   requireMatches(options, all);
-  return all.filter((prefix) => !resumed.has(prefix) && (lists.countOf(prefix) > 0 || !isSelected(except, prefix)));
+  return all.filter((prefix) => lists.countOf(prefix) > 0 || !(isSelected(except, prefix) || resumed.has(prefix)));
 }
 
 /** An excepted sequence without rows isn't read at all, so every number that it has issued counts. */
@@ -198,7 +194,7 @@ function countUnchecked(known: readonly ListedDefinition[], reviews: readonly Re
 
 /** @param known definitions that were just read */
 async function reviewAll(
-  { client, options, isPaused, pauses, lists, spools }: Job,
+  { client, options, isPaused, pauses, resumed, lists, spools }: Job,
   prefixes: readonly string[],
   known: readonly ListedDefinition[] = [],
 ): Promise<Review[]> {
@@ -227,7 +223,8 @@ async function reviewAll(
       asOf,
       onRead,
       isExcepted: isSelected(options.except ?? [], prefix),
-      isComplete: pauses !== undefined && isComplete(options, prefix),
+      hasResumed: resumed.has(prefix),
+      isComplete: pauses !== undefined && !resumed.has(prefix) && isComplete(options, prefix),
       gap: Math.max(pauses?.distance ?? 0, pauses?.gaps.get(prefix) ?? 0),
       partRows: PART_ROWS,
     };

@@ -29,6 +29,8 @@ export interface ReviewOptions extends CompareOptions {
   readonly isPaused: boolean;
   /** The lists need not have all of this sequence's numbers. */
   readonly isExcepted: boolean;
+  /** The sequence has resumed, so it may have drawn and changed since the lists were exported. */
+  readonly hasResumed?: boolean;
   /** The operator vouches that they have all, so that the sequence will skip nothing. */
   readonly isComplete?: boolean;
   /** How many numbers each counter will skip otherwise. */
@@ -37,6 +39,7 @@ export interface ReviewOptions extends CompareOptions {
 
 export interface Review {
   readonly prefix: string;
+  readonly hasResumed: boolean;
   /** How many rows the lists have for the sequence. */
   readonly rows: number;
   /** How many of them weren't compared, because their period is closed for good. */
@@ -58,6 +61,7 @@ export interface Review {
 export async function reviewSequence(client: Api, prefix: string, options: ReviewOptions): Promise<Review> {
   const review: Review = {
     prefix,
+    hasResumed: options.hasResumed === true,
     rows: options.lists.countOf(prefix),
     closedRows: 0,
     unchecked: 0,
@@ -172,7 +176,8 @@ function repairer({ target, closings, repairs }: Repaired): (finding: Finding, r
 
 /** @returns a function that adds a part's findings to the review */
 function sorter(sequence: Repaired, review: Review, isExcepted: boolean): (part: ComparedPart) => void {
-  const { differences, harmless } = review;
+  const { differences, harmless, hasResumed } = review;
+  const ignored = hasResumed ? OUTDATED : isExcepted ? ["absent"] : [];
   const tryRepair = repairer(sequence);
   const add = (finding: Finding, row: ListRow | undefined) => {
     const left = row === undefined ? finding : tryRepair(finding, row);
@@ -180,7 +185,7 @@ function sorter(sequence: Repaired, review: Review, isExcepted: boolean): (part:
     if (left !== undefined) (left.kind === "date" || left.kind === "void" ? harmless : differences).add(left);
   };
   return (part) => {
-    const findings = part.findings.filter(({ kind }) => !isExcepted || kind !== "absent");
+    const findings = part.findings.filter(({ kind }) => !ignored.includes(kind));
     // If the rows of a number contradict each other or name another document, nothing that they say is trusted.
     const disputed = new Set(findings.flatMap((one) => (DISPUTES.includes(one.kind) ? one.firstFullNumber : [])));
     const rows = rowsByNumber(part.rows, findings);
@@ -189,13 +194,15 @@ function sorter(sequence: Repaired, review: Review, isExcepted: boolean): (part:
       if (disputed.has(finding.firstFullNumber) && !DISPUTES.includes(finding.kind)) continue;
       add(finding, row);
     }
-    for (const series of part.absentSeries) {
+    for (const series of hasResumed ? [] : part.absentSeries) {
       if (isExcepted) review.unchecked += series.count;
       else differences.addAbsent(series);
     }
   };
 }
 
+/** What a list that is merely out of date shows. Any other finding can mean that a number is lost, or was issued twice. */
+const OUTDATED: readonly Finding["kind"][] = ["absent", "date", "ended"];
 const DISPUTES: readonly Finding["kind"][] = ["twice", "document"];
 
 /** One row for each finding. If a number has several, it is valid if any is, and has whatever date and document they give. */

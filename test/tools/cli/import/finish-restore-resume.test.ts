@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
 import { COMPLETE_CONDITIONS } from "../../../../src/lib/restore-rule.js";
 import type { Reach } from "../../../../src/sequence/machine/restore/reaches.js";
-import { NOBODY } from "../../../sequence/world.js";
+import { NOBODY, NOWHERE } from "../../../sequence/world.js";
 import { ENDED, invoice, invoices, restoredOffice } from "../harness/restored-office.js";
 
 const credit = (counter: number, document = `c${counter}`) => `CN-${counter},2026-11-02,${document},valid,CN,`;
@@ -54,7 +54,7 @@ t.test("finish-restore previews each gap and the conditions for --complete, and 
 });
 
 t.test(
-  "a sequence whose lists agree resumes while another stays paused, and a second run leaves it alone",
+  "a sequence whose lists agree resumes while another stays paused, and its later draws are no difference",
   async (t) => {
     const { finish, folio, paused, isPaused, world, callRest } = await restored(t);
     const first = await finish([...invoices(1, 4), credit(1)], "--complete", "INV,CN", "--yes");
@@ -69,7 +69,7 @@ t.test(
     t.equal(world.number("INV"), "INV2026-0005");
     const second = await finish([...invoices(1, 4), ...CREDITS], "--complete", "INV,CN", "--yes");
     t.match(second, ENDED, "the number that was drawn since the export is no difference");
-    t.match(second.stdout, "Resumed already, and not compared or changed: INV");
+    t.match(second.stdout, "Resumed already, so only their new rows and voids count: INV");
     t.same([world.number("INV"), world.number("CN"), await isPaused()], ["INV2026-0006", "CN-3", false]);
   },
 );
@@ -169,4 +169,43 @@ t.test("a cluster that 0.24.0 has left paused is finished as a whole, and --comp
   t.match(await finish(invoices(1, 4), "--complete", "INV", "--yes"), { code: 2, stderr });
   t.match(await finish(invoices(1, 4), "--yes"), ENDED);
   t.equal(await isPaused(), false);
+});
+
+t.test("a forgotten list's lost numbers are imported even if their sequence has resumed", async (t) => {
+  const { finish, draw, restore, folio, world, paused } = await restoredOffice(t);
+  await folio("config set POS --template P/{SITE}/{SEQ} --reset-rule never --scope site");
+  const sale = (site: string, counter: number, status = "valid") =>
+    `P/${site}/${counter},2026-11-02,${site}${counter},${status},POS,`;
+  const drawAt = (site: string, documentRef = "") =>
+    world.number("POS", { scope: { ...NOWHERE, site }, documentRef, documentDate: "2026-11-02" });
+  draw(invoices(1, 2));
+  for (const documentRef of ["BER1", "BER2"]) drawAt("BER", documentRef);
+  await restore({ distance: 100 });
+  const first = [invoice(1), sale("BER", 1), sale("BER", 2)];
+  t.match(await finish(first, "--yes"), { code: 4, stdout: "If a list is missing, don't resume any sequence yet" });
+  t.same(await paused(), ["INV"]);
+
+  // Both lists are out of date by now, which must change nothing.
+  await folio("correct-date POS P/BER/1 2026-11-05 --reason typo");
+  await folio("void POS P/BER/2 --reason cancelled");
+  t.equal(drawAt("ROM", "new"), "P/ROM/1");
+  const both = [...first, invoice(2), sale("PAR", 1), sale("PAR", 2, "void")];
+  const twice = await finish([...both, sale("ROM", 1).replace(",ROM1", ",lost")], "--dry-run");
+  t.match(twice, { code: 4, stderr: /differ from Folio in POS, which had resumed already/ });
+  const second = await finish(both, "--yes");
+  t.match(second, ENDED);
+  t.match(second.stdout, "Imported: 2. Voided: 0. Redated: 0.");
+  t.equal(drawAt("PAR"), "P/PAR/3");
+});
+
+t.test("a paused sequence that may have lost its first numbers can only be deleted with force", async (t) => {
+  const { restore, callRest, folio } = await restoredOffice(t);
+  await restore({ distance: 100 });
+  await folio("config set TYPO --template T-{SEQ}");
+  t.match(await callRest("DELETE", "/sequences/INV?reason=unused"), {
+    status: 409,
+    body: { detail: "requires force" },
+  });
+  t.match(await callRest("DELETE", "/sequences/TYPO?reason=unused"), { status: 200 });
+  t.match(await callRest("DELETE", "/sequences/INV?reason=unused&force=true"), { status: 200 });
 });
