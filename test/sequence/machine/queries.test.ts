@@ -116,7 +116,7 @@ t.test("a preview returns the upcoming numbers without consuming them", async (t
   world.configured("P", { step: 5, maximum: 18 });
   world.number("P");
   const preview = await world.found(previewNumbers, { prefix: "P", scope: NOWHERE, count: 5 });
-  t.same(preview, { fullNumbers: ["P000006", "P000011", "P000016"], period: "", refusal: undefined });
+  t.same(preview, { fullNumbers: ["P000006", "P000011", "P000016"], period: "", refusal: undefined, isPaused: false });
   t.equal(world.number("P"), "P000006");
 });
 

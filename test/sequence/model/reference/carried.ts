@@ -56,7 +56,7 @@ interface ResetNotes {
   skipped: { readonly counter: number; readonly date: string; readonly scopeKey: string }[];
 }
 
-interface Place {
+export interface Place {
   readonly sequence: Sequence;
   readonly series: Series | undefined;
   readonly days: Days;

@@ -17,8 +17,7 @@ import {
   same,
 } from "./books.js";
 import { ALL_DAYS, daysOfPeriod } from "./calendar.js";
-import { carriedTo, carryLost, issuedExtent, resetNotes } from "./carried.js";
-import type { Target } from "./numbers.js";
+import { carriedTo, carryLost, issuedExtent, type Place, resetNotes } from "./carried.js";
 import { countersForDistance } from "./ranges.js";
 import { type Folio, read } from "./reader.js";
 
@@ -199,7 +198,7 @@ function followRanges(books: Books, call: Call, sequence: Sequence, before: Sett
 }
 
 /** Where the distance ends that a resumed sequence's counter has yet to pass; -1 if there is none. */
-export function distanceAhead(books: Books, target: Target): number {
+export function distanceAhead(books: Books, target: CounterName & Place): number {
   if (awaitsResumption(books, target.sequence.prefix)) return -1;
   const carried = carriedTo(target, ({ isLost }) => isLost === true);
   return Math.max(deferredSkip(books, target)?.last ?? -1, carried > (target.series?.guard ?? -1) ? carried : -1);
