@@ -134,7 +134,7 @@ export class PauseProcedure {
 
   /**
    * Redoes the lost changes and imports the lists. A second restore may interrupt that.
-   * @returns false if a change is rejected, because numbers that were skipped at once have passed its ranges
+   * @returns false if a change is rejected, because a skip or a cut list has left the counter outside its ranges
    */
   async #redo({ again, againAfter }: Disaster, loss: Loss, cluster: Cluster): Promise<boolean> {
     const tasks = tasksOf(loss);
@@ -147,7 +147,7 @@ export class PauseProcedure {
         if (!("kind" in task)) {
           if (!(await importRow(task, cluster, mayFail))) this.#isExact = false;
         } else if ((await cluster.send(task)).kind === "refused" && task.kind === "configure") {
-          insist(mayFail, "a lost change is rejected when it is redone");
+          insist(mayFail || loss.listed.length < loss.lost.length, "a lost change is rejected when it is redone");
           this.#isExact = false;
           return false;
         }
