@@ -13,7 +13,7 @@ export const DRAWS_PAUSED =
 export const COMPLETE_CONDITIONS = [
   "Every number is saved in a database before anyone sees it. That rules out offline tills, numbers drawn in advance, reservations and the shop.",
   "A trigger keeps a saved number from being erased.",
-  "All of those databases survived the disaster with their last commits, and each list was exported after the old cluster had stopped.",
+  "All of those databases survived this disaster and any earlier one with their last commits, and each list was exported after the old cluster had stopped.",
 ];
 
 /** What Folio knows against the claim that a sequence's lists are complete, with the API's field names. */

@@ -30,6 +30,7 @@ export {
 } from "./list-ends.js";
 export {
   distanceAhead,
+  floorOfLostDraws,
   followChange,
   followCounter,
   pauseNewSequence,

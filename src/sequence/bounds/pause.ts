@@ -63,6 +63,23 @@ export function pauseNewSequence(state: SequenceState, prefix: string): void {
   state.pauses.put(prefix, { ...known, gap: known.highest === NOTHING_ISSUED ? 0 : distance });
 }
 
+/**
+ * An import ignores a counter that a reset has left and a change has carried over, but the lost draws continued above
+ * it. So a paused series that begins with such a draw's number has no hole below that counter.
+ * @param first the first imported counter
+ * @returns that counter; NO_FLOOR if there is none
+ */
+export function floorOfLostDraws(
+  state: SequenceState,
+  sequence: Sequence,
+  { place, found }: { readonly place: SeriesLookup["place"]; readonly found: Series | undefined },
+  first: number,
+): number {
+  if (found?.run !== undefined || pauseOf(state, sequence.ledger.prefix) === undefined) return NO_FLOOR;
+  const carried = carriedCounter(sequence, found, place.date, ({ isLost }) => !isLost);
+  return carried < first ? carried : NO_FLOOR;
+}
+
 /** Makes the safety distance follow a paused series' counter, after an import or a reset has moved that. */
 export function followCounter(state: SequenceState, name: SeriesRef, { index, time }: CommandContext): void {
   const { prefix, period, scopeKey } = name;

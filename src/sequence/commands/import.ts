@@ -4,6 +4,7 @@ import {
   advanceToEnd,
   ENDS_MAX,
   firstSlot,
+  floorOfLostDraws,
   followCounter,
   isPaused,
   type LastListed,
@@ -143,7 +144,8 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
   const scope = normalizedScope(given);
   const place = resolveDrawTarget(definition, template, { documentDate, scope }, context.time);
   if (isRefused(place)) return place;
-  const { found, floor } = locate("import", state, sequence, { place, scope, given }, context.time);
+  const { found, floor: issued } = locate("import", state, sequence, { place, scope, given }, context.time);
+  const floor = Math.max(issued, floorOfLostDraws(state, sequence, { place, found }, first));
   const documentRef = normalizedDocument(given);
   const spellings = documentRef === "" ? [] : [documentRef, ...otherCases(documentRef)];
   // A document may have drawn a number from Folio before its row of the list arrived. It keeps that one

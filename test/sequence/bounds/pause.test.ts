@@ -311,3 +311,14 @@ t.test("a reset that creates a lost tenant after the pause needs force below the
   await sequence.endSkipping();
   t.match(sequence.world.refused(reset(TENANTS, 0, { scope: HQ })), { code: "CONFLICT", detail: /105/ });
 });
+
+t.test("a lost draw that continued above a carried reset is imported without a hole below it", async (t) => {
+  const sequence = await ChangingSequence.define({ template: "A{SEQ}" });
+  sequence.reset(4710);
+  await sequence.restore(100);
+  await sequence.change({ template: "B{YYYY}-{SEQ}", resetRule: "yearly" });
+  const { world } = sequence;
+  const expectedVersion = world.machine.tables.sequence(PREFIX)?.definition.version ?? 0;
+  t.has(world.apply(importing(PREFIX, 4711, { expectedVersion })), { kind: "takenOver", skipped: undefined });
+  t.same(await nextNumbers(sequence), ["B2026-4812", "B2026-4712"]);
+});

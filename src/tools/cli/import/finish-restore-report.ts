@@ -91,7 +91,7 @@ export class RestoreReport {
       "Once the changes are made, these sequences can resume:",
       ...resumptionLines(resumptions),
       ...(this.#planned.some(({ differences }) => differences.absentSeries.length > 0) ? [LIST_MAY_BE_MISSING] : []),
-      "A sequence that you name after --complete skips nothing, so only your lists keep its numbers from repeating. Folio can't check the conditions for that. Only name it if all of them hold:",
+      "A sequence that you name after --complete skips nothing, not even a distance that an earlier restore has left to it, so only your lists keep its numbers from repeating. Folio can't check the conditions for that. Only name it if all of them hold:",
       ...COMPLETE_CONDITIONS.map((condition) => `  - ${condition}`),
     ]);
   }

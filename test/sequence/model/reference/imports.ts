@@ -21,7 +21,7 @@ import {
   type Series,
 } from "./books.js";
 import { datesOf } from "./calendar.js";
-import { noteIssued, resetNotes } from "./carried.js";
+import { carriedTo, noteIssued, resetNotes } from "./carried.js";
 import { keepOnlyDate, latestKeptDate } from "./date-order.js";
 import { keptSpelling, spellings } from "./documents.js";
 import { noteTakeover } from "./earlier-periods.js";
@@ -40,12 +40,12 @@ import {
   scopeText,
   type Target,
 } from "./numbers.js";
-import { awaitsList, deferredSkip, followCounter, isPaused } from "./pause.js";
+import { awaitsList, awaitsResumption, deferredSkip, followCounter, isPaused } from "./pause.js";
 import { isGranted, isGrantedOn, skipCounters } from "./ranges.js";
 
 /** Splits an import's numbers into new and known ones, and lists the reasons to reject it. */
 export function planImport(books: Books, given: Import) {
-  const target = findTarget(books, given);
+  const target = aboveCarriedReset(books, findTarget(books, given), given);
   const drawn = drawnMeanwhile(books, given, target);
   const wasLeftOut = spellings(given.documentRef, books.level).some(
     (documentRef) => target.series && target.sequence.leftOut.has(entryName(target.series, { ...given, documentRef })),
@@ -273,6 +273,14 @@ function hasSameEnds(books: Books, { prefix, documentRef, first, count }: Import
   if (count < 2 || head?.counter !== first || head.series !== target.series || head.settings.step === step)
     return false;
   return holdings.some(({ counter }) => counter === first + (count - 1) * step);
+}
+
+/** During the pause, a series' first number is a lost draw's, which began above a carried reset. */
+function aboveCarriedReset(books: Books, target: Target, { prefix, first }: Import): Target {
+  const carried = carriedTo(target, ({ isLost }) => !isLost);
+  const isFirst = (target.series?.slots.size ?? 0) === 0;
+  if (!isFirst || carried >= first || !awaitsResumption(books, prefix)) return target;
+  return { ...target, guard: Math.max(target.guard, carried) };
 }
 
 /** The hole that the import leaves: below its numbers, or above them if they precede everything else in the series. */

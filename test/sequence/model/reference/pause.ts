@@ -108,6 +108,11 @@ function pauseOf(books: Books, prefix: string): Pause {
   return pause;
 }
 
+/** Whether the sequence is paused, and has a counter with something to skip. */
+export function mayHaveLostNumbers(books: Books, prefix: string): boolean {
+  return awaitsResumption(books, prefix) && pauseOf(books, prefix).highest >= 0;
+}
+
 /** The days of the counter's period; undefined if it belongs to another reset rule or scope. */
 export function daysInUse({ settings, datedYears }: Sequence, { period, scopeKey }: CounterName) {
   const days = daysOfPeriod(period.replace(/-FY\d+$/, ""), settings);
