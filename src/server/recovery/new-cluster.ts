@@ -124,7 +124,7 @@ function keysNote({ revoked }: Report): string {
   const [first] = revoked;
   if (first === undefined) return "";
   return `The API keys of ${revoked.join(", ")} were revoked. Otherwise, the restore could reactivate keys that you revoked after taking the backup.
-To regain access, choose a new admin key and start the node with ADMIN_API_KEYS=<admin-key>. Once the lost numbers are imported, give each caller a new key:
+To regain access, choose a new admin key and start the node with ADMIN_API_KEYS=<admin-key>. Then give each caller a new key:
   folio keys rotate ${shellWord(first)} --api-key <admin-key>`;
 }
 

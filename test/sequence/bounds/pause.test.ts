@@ -322,3 +322,11 @@ t.test("a lost draw that continued above a carried reset is imported without a h
   t.has(world.apply(importing(PREFIX, 4711, { expectedVersion })), { kind: "takenOver", skipped: undefined });
   t.same(await nextNumbers(sequence), ["B2026-4812", "B2026-4712"]);
 });
+
+t.test("a reset during a second pause keeps the first restore's distance", async (t) => {
+  const sequence = await restored();
+  sequence.world.apply(resume(PREFIX, false));
+  await sequence.restore(100);
+  sequence.reset(90);
+  t.same(await nextNumbers(sequence), ["A285", "A91"]);
+});

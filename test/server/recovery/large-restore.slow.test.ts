@@ -90,9 +90,9 @@ t.test("a restore brings back all that a large and a quiet sequence lost", { ski
   t.match(output, "Imported: 7. Voided: 1. Redated: 1.");
   t.match(await office.tryToDraw("INV"), PAUSED);
 
-  const trail = await office.trail();
-  t.match(await timed("again", () => office.shell(`${FINISH} --yes`)), { code: 0, output: "The pause has ended" });
-  t.same(await office.trail(), trail, "a second run changes no sequence");
+  const again = await timed("again", () => office.shell(`${FINISH} --yes`));
+  t.match(again, { code: 0, output: "The pause has ended" });
+  t.notMatch(again.output, "Imported:", "a second run only resumes the sequences");
   await checkBooks(t, office, books);
 });
 

@@ -34,7 +34,7 @@ export async function pausedSequences(backend: Backend, caller: RestContext["cal
   };
 }
 
-const gapField = Type.Integer({ description: "The most numbers that one of its counters skips at its next draw" });
+const GAP = "The most numbers that one of its counters skips at its next draw";
 
 export const LIST_PAUSED = defineEndpoint({
   name: "listPaused",
@@ -49,7 +49,7 @@ export const LIST_PAUSED = defineEndpoint({
     limit: Type.Optional(pageLimitField),
   },
   response: Type.Object({
-    sequences: Type.Array(Type.Object({ prefix: Type.String(), gap: gapField })),
+    sequences: Type.Array(Type.Object({ prefix: Type.String(), gap: Type.Integer({ description: GAP }) })),
     next: nextPage,
     safety_distance: nullable(
       Type.Integer({
@@ -115,7 +115,9 @@ export const RESUME_SEQUENCE = defineEndpoint({
   },
   response: Type.Object({
     was_paused: Type.Boolean({ description: "False if it had resumed already, so that nothing changed" }),
-    gap: gapField,
+    gap: Type.Optional(
+      Type.Integer({ description: `${GAP}. Absent if it had resumed already, and keeps the gap that it got then` }),
+    ),
   }),
   example: {
     request: { prefix: "INV", complete: false, reason: "the lists agree" },
@@ -127,7 +129,7 @@ export const RESUME_SEQUENCE = defineEndpoint({
     if (obstacle) throw new Problem("CONFLICT", obstacle);
     const command = { kind: "resumeSequence", prefix, isComplete: complete, reason } as const;
     const { wasPaused, gap } = await context.propose(command, "sequenceResumed");
-    return { was_paused: wasPaused, gap };
+    return { was_paused: wasPaused, ...(wasPaused && { gap }) };
   },
 });
 

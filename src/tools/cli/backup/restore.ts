@@ -110,7 +110,7 @@ folders are unchanged. If it is interrupted, no node starts a cluster there unti
 before-restore-*. Every restore also skips the numbers in BACKUP_TO, if that is set. A dry run of an archive, and --until, build a trial copy in TMPDIR.
 
 The backup's API keys are revoked, since keys that were revoked after it was taken would work again. Start the node with
-ADMIN_API_KEYS, and create new ones once the lost numbers are imported. If no key has been revoked since, you can use --keep-keys.
+ADMIN_API_KEYS, and create new ones before you run folio finish-restore. If no key has been revoked since, you can use --keep-keys.
 
 Draws are paused afterwards, until you run folio finish-restore. docs/operations/disasters.md has all the steps.
 

@@ -57,7 +57,10 @@ export class RestoreReport {
    * @param resumed the sequences that aren't paused any more
    */
   preview(reviews: readonly Review[], pending: Pending | undefined, resumed: readonly string[] = []): void {
-    if (resumed.length > 0) this.note(`Resumed already, so only their new rows and voids count: ${abridge(resumed)}`);
+    if (resumed.length > 0)
+      this.note(
+        `Resumed already, so only their new rows and voids count: ${abridge(resumed)}. Any gap that they got stays, even with --complete.`,
+      );
     [this.#planned, this.#pending] = [reviews, pending];
     const quiet = reviews.filter((review) => isQuiet(review) && review.rows > 0);
     // Thousands of tenants that agree would hide the few that don't.
@@ -88,7 +91,7 @@ export class RestoreReport {
     this.#toResume = resumptions;
     if (resumptions.length === 0) return;
     this.#print([
-      "Once the changes are made, these sequences can resume:",
+      "These sequences can resume:",
       ...resumptionLines(resumptions),
       ...(this.#planned.some(({ differences }) => differences.absentSeries.length > 0) ? [LIST_MAY_BE_MISSING] : []),
       "A sequence that you name after --complete skips nothing, not even a distance that an earlier restore has left to it, so only your lists keep its numbers from repeating. Folio can't check the conditions for that. Only name it if all of them hold:",

@@ -98,5 +98,5 @@ export async function resume(
     { ...request, client_id: clientId },
     { repeatability: "idempotent" },
   );
-  return done.was_paused ? { prefix, complete, gap: done.gap } : undefined;
+  return done.gap === undefined ? undefined : { prefix, complete, gap: done.gap };
 }

@@ -66,6 +66,12 @@ t.test(
     const statuses = Object((await callRest("GET", "/sequences?with_status=true")).body).sequences;
     t.has(statuses, [{ status: { paused: true } }, { status: { paused: false } }]);
 
+    const again = await callRest("POST", "/cluster/resume-sequence", {
+      prefix: "INV",
+      complete: true,
+      reason: "again",
+    });
+    t.same(again.body, { was_paused: false }, "it claims no gap for a sequence that it didn't resume");
     t.equal(world.number("INV"), "INV2026-0005");
     const second = await finish([...invoices(1, 4), ...CREDITS], "--complete", "INV,CN", "--yes");
     t.match(second, ENDED, "the number that was drawn since the export is no difference");
@@ -208,4 +214,13 @@ t.test("a paused sequence that may have lost its first numbers can only be delet
   });
   t.match(await callRest("DELETE", "/sequences/TYPO?reason=unused"), { status: 200 });
   t.match(await callRest("DELETE", "/sequences/INV?reason=unused&force=true"), { status: 200 });
+});
+
+t.test("end-skipping resumes more sequences than fit on one page", async (t) => {
+  const { restore, folio, world } = await restoredOffice(t);
+  world.configured("CN", { template: "CN-{SEQ}", resetRule: "never", perTenant: true });
+  for (let tenant = 1000; tenant <= 2000; tenant++) world.number(`t${tenant}:CN`);
+  await restore({ distance: 100 });
+  await folio("end-skipping --reason explained");
+  t.has(await folio("audit t2000:CN --kind sequenceResumed"), { records: [{ count: 100 }] });
 });

@@ -238,14 +238,14 @@ t.test(
 t.test(
   "if a void is rejected, finish-restore finds that it is still needed, and the sequence stays paused",
   async (t) => {
-    const { finish, backend, isPaused } = await restored(t);
+    const { finish, backend, paused } = await restored(t);
     const { propose } = backend;
     // As if another operator had deleted the sequence for a moment.
     backend.propose = (command, ...rest) =>
       propose.call(backend, command.kind === "void" ? { ...command, prefix: "GONE" } : command, ...rest);
     const rows = [invoice(1, { status: "void" }), ...invoices(2, 5)];
     t.match(await finish(rows, "--yes"), { code: 4, stdout: /Voided: 0\..*1 to void.*a void is rejected/s });
-    t.equal(await isPaused(), true);
+    t.same(await paused(), ["INV"]);
   },
 );
 
