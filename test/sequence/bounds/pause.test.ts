@@ -325,7 +325,7 @@ t.test("a lost draw that continued above a carried reset is imported without a h
 
 t.test("a reset during a second pause keeps the first restore's distance", async (t) => {
   const sequence = await restored();
-  sequence.world.apply(resume(PREFIX, false));
+  await sequence.endSkipping();
   await sequence.restore(100);
   sequence.reset(90);
   t.same(await nextNumbers(sequence), ["A285", "A91"]);
