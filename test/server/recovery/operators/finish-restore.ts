@@ -5,14 +5,13 @@ import { END_PAUSE, resume, resumeComplete } from "../resuming.js";
 import { lineOf, type Series } from "./blocks.js";
 import { changeFormat, counterOf, define, draw, formatOf, resetTo, SERIES } from "./callers.js";
 import type { Cluster } from "./cluster.js";
-import type { Company } from "./company.js";
-import { importRow, isImportable, type Lost, lostDocuments } from "./lost-documents.js";
+import { type History, importRow, isImportable, type Lost, lostDocuments } from "./lost-documents.js";
 import { Violation } from "./oracle.js";
 
 // The operator only resumes a sequence when a client needs it. So the next restore often finds one still paused.
 
 /** Resumes the sequence if it is paused. @throws Violation if complete lists leave a gap */
-export async function finishRestore(company: Company, cluster: Cluster, prefix: string, random: Random): Promise<void> {
+export async function finishRestore(company: History, cluster: Cluster, prefix: string, random: Random): Promise<void> {
   if (!isPaused(cluster.tables, prefix)) return;
   // Drills and copies get no lists.
   if (!cluster.settings.counts || random.chance(0.15)) return endPause(company, cluster);
@@ -28,14 +27,14 @@ export async function finishRestore(company: Company, cluster: Cluster, prefix: 
   await run(company, cluster, resume(prefix), `resumes ${prefix}`);
 }
 
-async function run(company: Company, cluster: Cluster, command: Command, line: string): Promise<void> {
+async function run(company: History, cluster: Cluster, command: Command, line: string): Promise<void> {
   const result = await cluster.run(command, () => ({}));
   if (result.kind === "refused") throw new Violation(`${command.kind} is rejected: ${result.detail}`);
   company.did(cluster, line);
 }
 
 /** What `folio end-skipping` does. */
-async function endPause(company: Company, cluster: Cluster): Promise<void> {
+async function endPause(company: History, cluster: Cluster): Promise<void> {
   const { tables } = cluster;
   for (const prefix of new Set(SERIES.map((series) => series.prefix))) {
     const waits = tables.sequence(prefix) !== undefined && isPaused(tables, prefix);
@@ -45,7 +44,7 @@ async function endPause(company: Company, cluster: Cluster): Promise<void> {
 }
 
 /** Sets the format of one of the lost draws again, and sometimes restarts its counter. */
-async function redoFormat(company: Company, cluster: Cluster, lost: readonly Lost[], random: Random): Promise<void> {
+async function redoFormat(company: History, cluster: Cluster, lost: readonly Lost[], random: Random): Promise<void> {
   const templateOf = ({ prefix }: Series) => cluster.tables.sequence(prefix)?.definition.template ?? "";
   const others = lost.filter(({ series, texts }) => formatOf(texts) !== formatOf([templateOf(series)]));
   if (others.length === 0) return;
@@ -55,7 +54,7 @@ async function redoFormat(company: Company, cluster: Cluster, lost: readonly Los
   if (random.chance(0.5)) company.did(cluster, await resetTo(cluster, series, 0));
 }
 
-async function finishComplete(company: Company, cluster: Cluster, all: readonly Series[]): Promise<void> {
+async function finishComplete(company: History, cluster: Cluster, all: readonly Series[]): Promise<void> {
   const prefix = all[0]?.prefix ?? "";
   await run(company, cluster, resumeComplete(prefix), `resumes ${prefix} as complete`);
   company.count("a sequence resumed as complete");

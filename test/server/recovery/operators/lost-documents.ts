@@ -4,8 +4,14 @@ import type { Random } from "../../../simulation/engine/random.js";
 import { type Block, contains, type Draw, lineOf, protects } from "./blocks.js";
 import { draw, SERIES } from "./callers.js";
 import type { Cluster } from "./cluster.js";
-import type { Company } from "./company.js";
-import { Violation } from "./oracle.js";
+import { type Oracle, Violation } from "./oracle.js";
+
+/** What these steps need of a company: what has happened so far, and a place to note what they do. */
+export interface History {
+  readonly oracle: Oracle;
+  did(cluster: Cluster, line: string): void;
+  count(what: string): void;
+}
 
 /** A document whose draw a restore lost, as the application's own records list it. */
 export interface Lost extends Draw {
@@ -18,7 +24,7 @@ export interface Lost extends Draw {
  * get their numbers back.
  * @throws Violation
  */
-export async function importLostDocuments(company: Company, cluster: Cluster, random: Random): Promise<void> {
+export async function importLostDocuments(company: History, cluster: Cluster, random: Random): Promise<void> {
   for (const series of SERIES) {
     const list = lostDocuments(company, cluster).filter(
       (lost) =>
@@ -45,7 +51,7 @@ export async function importLostDocuments(company: Company, cluster: Cluster, ra
 }
 
 /** @param drawnNumber the new number that the document got if its client retried before the import */
-export async function importRow(company: Company, cluster: Cluster, lost: Lost, drawnNumber?: string) {
+export async function importRow(company: History, cluster: Cluster, lost: Lost, drawnNumber?: string) {
   const { series, first, texts, documentRef } = lost;
   const expectedVersion = cluster.tables.sequence(series.prefix)?.definition.version ?? 0;
   const fields = { count: texts.length, documentRef, scope: { ...NOWHERE, site: series.site }, expectedVersion };
@@ -61,7 +67,7 @@ export async function importRow(company: Company, cluster: Cluster, lost: Lost, 
 }
 
 /** Production's draws that the cluster lacks, by ascending counter. */
-export function lostDocuments({ oracle: { draws } }: Company, { disks: { tip } }: Cluster): Lost[] {
+export function lostDocuments({ oracle: { draws } }: History, { disks: { tip } }: Cluster): Lost[] {
   const imported = new Set(lineOf(tip).map((block) => block.imported));
   const lost = draws.flatMap((block, index) =>
     block.draw && !contains(tip, block) && !imported.has(block)
@@ -72,7 +78,7 @@ export function lostDocuments({ oracle: { draws } }: Company, { disks: { tip } }
 }
 
 /** Folio may rightly reject a row if its series was reset or changed its format, or if its counter was drawn twice. */
-export function isImportable({ oracle: { draws } }: Company, { disks: { tip }, tables }: Cluster, lost: Lost): boolean {
+export function isImportable({ oracle: { draws } }: History, { disks: { tip }, tables }: Cluster, lost: Lost): boolean {
   const { block, series, first, last } = lost;
   return (
     tables.sequence(series.prefix) !== undefined &&
