@@ -45,8 +45,8 @@ t.test("a period report is complete and consistent", async (t) => {
 
   await t.test("a period report accounts for every number between the period's first and last numbers", async (t) => {
     world.entry([draw("I"), draw("I", { documentRef: "order-4" }), draw("I"), reserve("I", 1000)]);
-    world.reset("I", 20);
-    world.reset("I", 8, { reason: "printed by hand" });
+    world.reset("I", 20, { reason: "printed by hand" });
+    world.reset("I", 8, { reason: "too far" });
     world.entry([voided("I", 4), release({ prefix: "I", counter: 5 })]);
     world.time = Date.UTC(2020, 11, 2);
     world.entry([draw("I"), draw("I", november), draw("I")]);

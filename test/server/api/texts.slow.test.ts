@@ -521,15 +521,15 @@ t.test("the gap list, the period report and the summary agree", async (t) => {
   t.match((await get("/summary/B")).body, { months: [{ first_counter: 1, last_counter: 3, total: 3, reserved: 1 }] });
 });
 
-t.test("a reset back into a gap reports no new gap, and the remaining gap takes its reason", async (t) => {
+t.test("a reset back into a gap reports no new gap, and the remaining gap keeps its own reason", async (t) => {
   const { get, next, define, restart } = await start(t);
   await define("N{SEQ}", { start: 5, step: 5 });
   await next();
   await restart({ new_value: 30, reason: "too far" });
   await define("N{SEQ}", { step: 1 });
   t.match((await restart({ new_value: 20, reason: "back" })).body, { message: /from 30 to 20$/ });
-  t.match((await get("/gaps/INV")).body, { gaps: [{ count: 3, reason: "back" }] });
-  t.match((await get("/periods/INV/report?period=2026-11")).body, { gaps: [{ count: 3, reason: "back" }] });
+  t.match((await get("/gaps/INV")).body, { gaps: [{ count: 3, reason: "too far" }] });
+  t.match((await get("/periods/INV/report?period=2026-11")).body, { gaps: [{ count: 3, reason: "too far" }] });
   t.match((await restart({ new_value: 23 })).body, { message: /numbers after 20 up to 23 are recorded as skipped$/ });
 });
 

@@ -41,7 +41,9 @@ for (const [name, archived] of [
     t.match(await replace("7"), { code: 0 });
     await addRangesAndDraw();
     const next = await drawAndStop(world, "node", 1, UNARCHIVED);
-    t.ok(next > 5005 && next <= 5005 + 7 + 1, `${next} follows the replaced numbers`);
+    // A change of the ranges during the pause counts the distance again.
+    const distance = "ranges" in archived && archived.ranges === RANGES ? 7 : 14;
+    t.equal(next, 5005 + distance + 1, "the distance follows the replaced numbers");
   });
 }
 
