@@ -181,10 +181,12 @@ export class LifeRun {
     // Only the entry's earlier commands can tell which sequences exist.
     if (awaitsResumption(books, "")) this.#applyEntry();
     if (!awaitsResumption(books, prefix ?? "")) return;
-    if (prefix !== undefined && books.sequence(prefix)) this.#send(resume(prefix, isComplete));
+    // A life that has made a key rejects anonymous commands.
+    const send = (step: Command) => this.#send({ ...step, provenance: { ...step.provenance, principal: "operator" } });
+    if (prefix !== undefined && books.sequence(prefix)) send(resume(prefix, isComplete));
     else {
-      for (const sequence of books.living) this.#send(resume(sequence.prefix));
-      if (prefix !== undefined) this.#send(END_SKIPPING);
+      for (const sequence of books.living) send(resume(sequence.prefix));
+      if (prefix !== undefined) send(END_SKIPPING);
     }
     this.#applyEntry();
   }

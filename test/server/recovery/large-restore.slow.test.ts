@@ -132,7 +132,7 @@ t.test("a rehearsal finds a wrong list, and leaves production alone", { skip }, 
   t.match(await rehearse(""), { code: 0, output: "The listed numbers agree with Folio" });
   t.match(await rehearse("s/,valid,/,void,/"), {
     code: 4,
-    output: /^INV: 235 rows: 34 to void, 200 differences that no import repairs$/m,
+    output: /^INV: 235 rows: 34 to void, 200 warnings$/m,
   });
   t.match(await rehearse(`s/,${LAST}-15,/,${LAST}-16,/`), { code: 4, output: /to redate/ });
   t.match(await office.shell(`${FINISH} --yes`), { code: 4, output: "there is nothing to finish" });
