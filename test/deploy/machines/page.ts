@@ -265,7 +265,6 @@ t.test("the production page leads to a secure cluster with a share, and keeps it
     t.equal(await draw(site, last), numbers.at(-1), `${name}'s last document keeps its number`);
   }
   t.ok(counterOf(await draw(site, "after-the-restore")) > counters.length + 100, "a new one skips the safety distance");
-  if (chosen.length === Object.keys(TASKS).length) t.same([...unused], [], "every command on both pages was run");
 });
 
 t.test(
@@ -291,8 +290,8 @@ t.test(
     await t.test("a rehearsal checks the lists, and leaves production alone", (t) => rehearse(t, site, callers));
     await billing.drawUnarchived(async () => bucket.cut());
     await replaceMachines(site);
-    await t.test("with a distance of 1, the counters that lost draws have no gap", async (t) => {
-      await restore(t, site, callers, { distance: "1", whenStopped: bucket.mend });
+    await t.test("with --complete, the counters that lost draws have no gap", async (t) => {
+      await restore(t, site, callers, { complete: ["INV", "CN"], whenStopped: bucket.mend });
       t.same(await billing.gaps(), []);
     });
     if (!t.passing()) return;
@@ -303,7 +302,7 @@ t.test(
         whenStopped: bucket.mend,
         beforeOthers: () => failToMoveData(t, site.machine(2)),
       });
-      t.not((await billing.gaps()).length, 0, "the rest of the automatic distance is a gap");
+      t.not((await billing.gaps()).length, 0, "without --complete, the distance is a gap");
     });
     await billing.stop();
     t.match(await site.machine(3).run("sudo ls -R /var/lib/folio"), /before-restore-\w+\/log:/, "the old data is kept");
@@ -311,6 +310,12 @@ t.test(
     t.ok(counterOf(await draw(site, "after-the-restore")) > 100, "a new document skips the safety distance");
   },
 );
+
+// Only the cluster with S3 has a key to replace, so this needs both tests above.
+const ranEverything = !skip && !withoutSeaweed() && chosen.length === Object.keys(TASKS).length;
+t.test("every command on both pages was run", { skip: !ranEverything }, async (t) => {
+  t.same([...unused], []);
+});
 
 t.test("a cluster of the last release that followed its production page upgrades under load", { skip }, async (t) => {
   const site = await openSite(t);

@@ -13,8 +13,8 @@ export interface Callers {
 }
 
 interface Variation {
-  /** Replaces the page's safety distance. */
-  readonly distance?: string;
+  /** The sequences to name after `--complete`, beside that of `number-rows`. */
+  readonly complete?: readonly string[];
   /** Runs once no node is left that could catch up with archiving. */
   readonly whenStopped?: () => void;
   /** Runs once the first node is restored. */
@@ -61,7 +61,14 @@ async function repeatStepFour(t: Test, machine: Machine): Promise<void> {
 }
 
 /** Steps 4 to 8. @returns the output of the first import */
-async function finish(t: Test, site: Site, callers: Callers, first: number, checkPause: () => Promise<void>) {
+async function finish(
+  t: Test,
+  site: Site,
+  callers: Callers,
+  first: number,
+  checkPause: () => Promise<void>,
+  complete: readonly string[] = [],
+) {
   const { workstation } = site;
   const { billing, numberRows } = callers;
   const others = IDS.filter((id) => id !== first).map((id) => site.machine(id));
@@ -81,7 +88,7 @@ async function finish(t: Test, site: Site, callers: Callers, first: number, chec
   const incomplete = await failureOf(workstation, command);
   t.match(incomplete, /\bROWS\b.*exit code 4$/s, "a forgotten list keeps the draws paused");
   await checkPause();
-  await workstation.run(`${withBothLists(command)} --complete ROWS`);
+  await workstation.run(`${withBothLists(command)} --complete ${["ROWS", ...complete].join()}`);
 
   await billing.numbered();
   t.same(billing.repeats(), [], "the application goes on by itself, and no number was issued twice");
@@ -98,16 +105,16 @@ export async function restore(
   t: Test,
   site: Site,
   callers: Callers,
-  { distance = "auto", whenStopped, beforeOthers }: Variation = {},
+  { complete, whenStopped, beforeOthers }: Variation = {},
 ): Promise<void> {
   await stopNodes(site);
   whenStopped?.();
   const checkPause = await saveInvoices(t, callers);
   await site.machine(1).run(step(/--dry-run/));
-  await site.machine(1).run(step(/--replace/).replace("--safety-distance auto", `--safety-distance ${distance}`));
+  await site.machine(1).run(step(/--replace/));
   await checkPause();
   await beforeOthers?.();
-  const output = await finish(t, site, callers, 1, checkPause);
+  const output = await finish(t, site, callers, 1, checkPause, complete);
   t.match(output, /^Imported: [1-9]/m, "the restored cluster lacked the last numbers");
 }
 
