@@ -16,7 +16,7 @@ export const COMPLETE_CONDITIONS = [
   "All of those databases survived this disaster and any earlier one with their last commits, and each list was exported after the old cluster had stopped.",
 ];
 
-/** What Folio knows against the claim that a sequence's lists are complete, with the API's field names. */
+/** The reasons why a sequence's lists can't be complete, with the API's field names. */
 interface Incompleteness {
   readonly used_by_shop: boolean;
   readonly lacking: readonly { readonly period: string; readonly scope_key: string; readonly counter: number }[];

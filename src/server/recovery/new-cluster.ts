@@ -95,7 +95,7 @@ function describeSeries({ prefix, period, scopeKey, isKnown, outcome }: SkippedS
   }
 }
 
-/** What the operator must do before clients draw again. */
+/** The text that tells the operator how to let clients draw again. */
 function reminder(isPaused: boolean): string {
   const steps = `The steps are in ${RESTORE_STEPS}, or for a program that embeds Folio in docs/embedding.md#restore-an-embedded-node.`;
   if (isPaused) {

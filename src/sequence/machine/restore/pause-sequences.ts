@@ -22,7 +22,7 @@ import { byPrefix, counterId, mergeReaches, type Reach } from "./reaches.js";
 
 export type EncodedCommands = readonly { readonly machine: number; readonly payload: Uint8Array }[];
 
-/** What a restore needs from a stopped node's data. */
+/** The parts of a stopped node's data that a restore reads. */
 interface StoppedNode {
   readonly machine: SequenceMachine;
   /** The log's newest entry. */
@@ -55,7 +55,7 @@ export interface PauseOptions {
   readonly alongside?: EncodedCommands;
 }
 
-/** What other data shows about one sequence. */
+/** The facts that other data shows about one sequence. */
 interface Evidence {
   readonly known: readonly Reach[];
   readonly archived: readonly OwedSkip[];

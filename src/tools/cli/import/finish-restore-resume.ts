@@ -79,7 +79,7 @@ export function planResumptions(
   });
 }
 
-/** Those of the planned sequences that still agree after their repairs. */
+/** Returns the planned sequences that still agree after their repairs. */
 export function stillAgreeing(planned: readonly Resumption[], reviews: readonly Review[]): readonly Resumption[] {
   const differing = new Set(reviews.filter((review) => !agrees(review)).map(({ prefix }) => prefix));
   return planned.filter(({ prefix }) => !differing.has(prefix));

@@ -49,7 +49,7 @@ export async function listPaused(
   return { distance, sequences, next: undefined };
 }
 
-/** What Folio knows against the claim that a sequence's lists are complete. */
+/** The reasons why a sequence's lists can't be complete. */
 export interface Incompleteness {
   /** A plugin has drawn from it, whose lost documents are in no list. */
   readonly isDrawnByPlugin: boolean;
